@@ -11,6 +11,7 @@ import { figures } from './figures.mjs'
 import { find } from './find.mjs'
 import { guards } from './guards.mjs'
 import { history } from './history.mjs'
+import { home } from './home.mjs'
 import { hour } from './hour.mjs'
 import { importing } from './import.mjs'
 import { learn } from './learn.mjs'
@@ -54,7 +55,8 @@ describe('the dashboard', { concurrency: true }, () => {
     after(() => shop?.close())
   })
   // Each of the other tests starts its own weir.
-  describe('on new shops', { concurrency: 1 }, () => void inOrder(setup, connections, reports, figures, storybook))
+  describe('on new shops', { concurrency: 1 }, () =>
+    void inOrder(setup, connections, reports, figures, home, storybook))
   describe('on imported and replayed orders', { concurrency: 1 }, () => void inOrder(importing, risk, questions, learn))
   describe('on the demo and a long history', { concurrency: 1 }, () => void inOrder(demo, hour, history))
 })

@@ -84,8 +84,9 @@ export function demo(at) {
     await shows(page, 'the card tester', text('[aria-label="Open cases"]'),
       /IP address 198\.51\.100\.\d+ · Customer c-\d+/)
     await page.goto(url + '/?wall=1')
-    await shows(page, 'the wall', text('.today-wall .head'), /Demo data.*Live$/)
-    await page.waitForSelector('.today-incident')
+    await shows(page, 'the wall', text('.wall .head'), /Demo data.*Live/)
+    await shows(page, 'the outage on the wall', text('.today-caption h2'), 'Payment success rate: Card')
+    await page.waitForSelector('.today-sales .band-line.bad', { state: 'attached' })
     await shows(page, 'that the wall fits', 'document.documentElement.scrollHeight <= innerHeight', true)
     assert.deepEqual(await accessible(page, 'the wall'), [])
     await verdictToOrders(page, url)

@@ -134,14 +134,18 @@ export function figures(context) {
       const release = await mock(wall, '**/total_sales?window=all*&normal*',
         route => route.fulfill({ contentType: 'application/json', body: '{"series":[' }))
       await wall.goto(shop.url + '/?wall=1')
-      await shows(wall, 'the failure', text('.today-verdict'), /Sales: couldn’t refresh/)
-      await shows(wall, 'the wall’s state', text('.today-wall .fresh'), 'Incomplete')
+      await shows(wall, 'the failure', text('.today-notes'), /Sales: couldn’t refresh/)
+      await shows(wall, 'the wall’s state', text('.wall .fresh'), 'Incomplete')
       await release()
       await shows(page, 'Sales before the last sale', text('.today-facts dd'), '€365.00')
       await send(LAST_SALE)
+      await shows(page, 'the last sale',
+        `[...document.querySelectorAll('.today-now')].slice(0, 5).map(e => e.textContent).join(' ')`,
+        '€375.00 6 €96.25 €235.00 80.0%')
       for (const one of [page, wall]) {
-        await shows(one, 'the last sale', `[...document.querySelectorAll('.today-now')].slice(0, 5).map(e => e.textContent).join(' ')`,
-          '€375.00 6 €96.25 €235.00 80.0%')
+        await shows(one, 'the first screen',
+          `[...document.querySelectorAll('.today-facts dt + dd')].map(e => e.textContent).join(' ')`,
+          one === wall ? '€375.00 6 80.0%' : '€375.00 6 €96.25 80.0%')
         await read(one, one === wall ? 'the wall' : 'Home', 'Value not known to be paid')
       }
     })
@@ -150,7 +154,7 @@ export function figures(context) {
       await page.reload()
       await shows(page, 'the minute', text('.today-numbers th:last-child'), / to 13:1\d$/)
       await shows(page, 'Home', text('.today-numbers td:last-child'), '€50.00')
-      await shows(page, 'its change', text('.today-facts > :last-child dd'), '+650.0%')
+      await shows(page, 'its change', text('.today-change'), /^7\.5× vs €50\.00 /)
       await page.click('.today-bridge')
       await shows(page, 'the report', text('.tile .d'), 'up 650.0%from €50.00')
       await page.click('a:text("Open in Explore")')

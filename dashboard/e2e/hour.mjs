@@ -56,7 +56,8 @@ export async function workThrough(page, get, incidents) {
     await queueHas(rows)
   }
 
-  await shows(page, 'the cases on Today', text('.today-cases a'), new RegExp(`^${incidents} cases need a decision`))
+  await shows(page, 'the cases on Home', text('[aria-labelledby=p-cases] header a'),
+    new RegExp(`^${incidents} cases need a decision`))
   await press('g', 'f')
   await queueHas(incidents)
   await shows(page, 'the badge', `parseInt(${text('.rail .n')}) >= ${incidents}`, true)

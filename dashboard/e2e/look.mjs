@@ -9,6 +9,13 @@ import { tap } from './tap.mjs'
 const written = (page, expression) => page.evaluate(`import('/format.js').then(f => ${expression})`)
 
 const RIGHT = {
+  async today(page, shop) {
+    await agrees(page, 'the newest orders',
+      `[...document.querySelectorAll('.feed .mono')].map(e => e.textContent).join()`,
+      async () => (await shop.get('/v1/orders?limit=10')).orders.map(o => o.number || o.id).join())
+    await agrees(page, 'the newest cases', `[...document.querySelectorAll('.today-cases a')].map(a => a.title).join()`,
+      async () => (await shop.get('/v1/cases?status=open&sort=newest&limit=3')).cases.map(c => c.sentence).join())
+  },
   async overview(page, shop) {
     const { overview } = await shop.get('/v1/metrics'), { exponent = 2 } = overview.currencies.find(c => c.currency === overview.currency)
     const sales = () => shop.total('total_sales', { source: 'facts', where: 'currency:' + overview.currency, of: 'value' })

@@ -11,9 +11,10 @@ export async function verdictToOrders(page, url) {
   const { incidents } = await get(url + '/v1/incidents'), outage = incidents.find(i => i.kind === 'failing')
   const count = async () => String((await get(`${url}/v1/orders?${outage.orders}&limit=1`)).total)
   await page.goto(url + '/')
-  await shows(page, 'the verdict', text('h1'), incidents[0].title)
+  await shows(page, 'the verdict', `${text('h1')}.startsWith(${JSON.stringify(incidents[0].title)})`, true)
+  await shows(page, 'the large chart', text('.today-caption'), /^Payment success rate: Card.*minute/)
   await shows(page, 'a red cell', `!!document.querySelector('.today-matrix .failing')`, true)
-  await page.click('.today-verdict p .link')
+  await page.click('.today-verdict a:text("See what’s wrong")')
   await shows(page, 'the chosen incident', text('.today-incident.chosen h3'), incidents[0].title)
   const button = `.today-actions a[href=${JSON.stringify('/orders?' + outage.orders)}]`
   await agrees(page, 'the orders on the button', text(button) + '.replace(/\\D/g, "")', count)
@@ -48,6 +49,45 @@ export function today(at) {
       (await shop.get('/v1/metrics/orders?window=all&' + day)).series[0].points[0].count.toLocaleString('en-GB'))
     await agrees(page, 'the orders in their list', text(orders), async () =>
       (await shop.get('/v1' + await page.getAttribute(orders, 'href'))).total.toLocaleString('en-GB'))
+    await shows(page, 'the past 30 minutes', text('.today-recent a'), '0 orders')
+
+    // Just after an import, the newest order can be a day ahead of event time.
+    await mock(page, '**/v1/facts', async route =>
+      route.fulfill({ json: { ...await shop.get('/v1/facts'), last_order: '2026-03-04T09:00:00Z' } }))
+    await page.reload()
+    await shows(page, 'the latest day', text('h1'), /^Sales were \S+ on 4 Mar 2026$/)
+    await close(page)
+  })
+
+  test('Home blames chance or card testing only if they explain the failed payments', async () => {
+    const { browser, shop } = at(), page = await open(browser)
+    const today = { failed: 69, of: 160, normal_share: 0.05, card_testing: 9,
+      error: { decline_code: 'processor_error', count: 60 } }
+    let payments, resolved
+    await mock(page, '**/v1/incidents?*', route => route.fulfill({ json: { state: 'normal', total: null, meta: {},
+      payments, incidents: route.request().url().includes('resolved') ? resolved : [] } }))
+    await mock(page, '**/v1/metrics/payment_success_rate?window=all*normal=true*', async route => {
+      const json = await (await route.fetch()).json()
+      Object.assign(json.series[0].points[0], { value: 0.569, normal: { low: 0.912, mid: 0.95, high: 0.986 } })
+      await route.fulfill({ json })
+    })
+    await page.clock.setSystemTime(new Date((await shop.get('/v1/metrics')).meta.watermark))
+    const ended = failed => [{ ...OUTAGE, status: 'resolved', ended_at: '2026-03-03T10:26:00Z', actual: { failed } }]
+    const unexplained = /^Needs attention ?Unusually many payments failed today, mainly with processor_error/
+    for (const [explained_by, incidents, want] of [
+      ['neither', [], unexplained],
+      ['neither', ended(7), unexplained],
+      ['neither', ended(55), /^Normal.*98\.6%\), because of today’s incident\./],
+      ['card_testing', [], /^Normal.*98\.6%\), because of card testing\./],
+      ['chance', [], /^Normal.*98\.6%\), which may be chance\./],
+    ]) {
+      [payments, resolved] = [{ ...today, explained_by }, incidents]
+      await page.goto(shop.url + '/')
+      await shows(page, 'the verdict for ' + explained_by, text('.today-verdict'), want)
+    }
+    assert.deepEqual(await page.evaluate(`import('/pages/today/reasons.js').then(m =>
+      [0, 2500].map(value => m.isBeyondChance(value, { low: 2933, mid: 7000, high: 11100 })))`), [true, false])
+    await page.unrouteAll({ behavior: 'ignoreErrors' })
     await close(page)
   })
 

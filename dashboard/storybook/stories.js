@@ -123,6 +123,7 @@ const OPENED = {
     'search-nothing': { server: searched({ groups: [], whole_ids_only: true }), then: search('c-') },
     'search-partial': { server: searched({ partial: true }), then: search('c-') },
     connection: { server: replacing({ '/v1/incidents': { incidents: [REFUSED] } }) },
+    details: { then: click('Details') }, wall: { then: click('Wall screen') },
   },
   inbox: { busy: { server: replacing(BUSY) } },
   incidents: { past: { server: replacing({ '/v1/incidents': { incidents: [{ ...OUTAGE, status: 'resolved', ended_at: '2026-03-03T10:26:00Z' }] } }) } },

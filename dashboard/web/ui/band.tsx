@@ -120,7 +120,8 @@ export function BandChart(props: BandProps) {
   const rows = chosen ? describe(chosen, props, now) : []
 
   const hover = (e: PointerEvent) => {
-    const x = e.clientX - root.current!.getBoundingClientRect().left
+    const box = root.current!.getBoundingClientRect()
+    const x = ((e.clientX - box.x) * width) / box.width // a wall screen is zoomed
     const i = slots.findIndex(s => frame.x(s.end) > x)
     point(i < 0 ? slots.length - 1 : i)
   }
@@ -144,7 +145,7 @@ export function BandChart(props: BandProps) {
         tabIndex={0}
         role="img"
         aria-label={props.label}
-        aria-description="Use the left and right arrow keys to move between windows."
+        aria-description="Use the arrow keys to move."
         onPointerMove={hover}
         onPointerLeave={() => point(null)}
         onBlur={() => point(null)}
@@ -199,7 +200,8 @@ function frameOf(props: BandProps, slots: Slot[], first: number, end: number, wi
   const isLow = height < 170
   const [max, count]: number[] =
     props.unit === 'seconds' ? durationAxis(highest, isLow ? 2 : 5) : [nice(highest), isLow ? 2 : parts(nice(highest))]
-  const min = least < 0 ? -nice(Math.max(-least, max / 5)) : 0
+  // A slight dip below zero, such as a night's refunds, isn't worth a part of the axis.
+  const min = least < -max / 50 ? -nice(Math.max(-least, max / 5)) : 0
   const levels = min ? [min, 0, max] : Array.from({ length: count + 1 }, (_, i) => (max * i) / count)
   const labelled = levels.map(value => ({ value, text: props.format(value, max) }))
   // A tick is left out if its label is rounded to that of a neighbor.

@@ -6,7 +6,7 @@ import * as f from '../format.js'
 import { Fragment, h } from '../html.js'
 import { Asked, Pill, Skeleton, State } from '../parts.js'
 import { to } from '../router.js'
-import { RiskBadge, toned } from './risk.js'
+import { RISK, toned } from './risk.js'
 
 /** The tone, word and icon of each status. */
 export const ORDER_STATUS: Record<string, string[]> = {
@@ -24,7 +24,8 @@ export const ORDER_STATUS: Record<string, string[]> = {
 export function OrderStatus({ of }: { of: api.ListedOrder }) {
   if (of.state === 'deleted') return <Pill of={ORDER_STATUS.deleted} />
   if (of.disputed) return <Pill of={['bad', 'Disputed', 'flag']} />
-  if (of.refunded && of.state !== 'cancelled') return <Pill of={['warn', 'Refunded', 'refresh']} />
+  if (of.refunded && of.state !== 'cancelled')
+    return <Pill of={['warn', of.partly_refunded ? 'Partly refunded' : 'Refunded', 'refresh']} />
   if (of.failed && of.state === 'created') return <Pill of={['bad', 'Payment failed', 'x']} />
   return <Pill of={toned(ORDER_STATUS[of.state], of.risk_status)} />
 }
@@ -35,40 +36,67 @@ export const keyOf = (o: api.ListedOrder) => `${o.created_at} ${o.id}`
 export const totalOf = ({ total }: api.ListedOrder) => (!total || total.unknown ? '–' : f.exact(total))
 
 /**
- * Follows a list of orders. While the mouse or the keyboard focus is in the element that gets the `hold` props, rows
- * keep their places and only their contents change. `isHeld` says that the list has changed in the meantime.
+ * Keeps rows in their places while the mouse or the keyboard focus is in the element that gets the `hold` props. Only
+ * their contents change. `isHeld` says that the list has changed in the meantime. A new scope starts a new list.
  */
-export function useOrders(path: string) {
-  const answer = useLive(path)
-  const list: api.OrderList | null = answer.data
+export function useHeld<T>(latest: T[], key: (row: T) => string, scope = '') {
   const [pointed, setPointed] = useState(false)
   const box = useRef<HTMLDivElement>(null)
-  const shown = useRef({ path, orders: [] as api.ListedOrder[] })
-  const latest = list?.orders ?? []
+  const shown = useRef({ scope, rows: [] as T[] })
   const isInUse = pointed || !!box.current?.querySelector(':focus-visible')
-  if (isInUse && shown.current.path === path && shown.current.orders.length > 0) {
-    const byKey = new Map(latest.map(o => [keyOf(o), o]))
-    shown.current.orders = shown.current.orders.map(o => byKey.get(keyOf(o)) ?? o)
+  if (isInUse && shown.current.scope === scope && shown.current.rows.length > 0) {
+    const byKey = new Map(latest.map(row => [key(row), row]))
+    shown.current.rows = shown.current.rows.map(row => byKey.get(key(row)) ?? row)
   } else {
-    shown.current = { path, orders: latest }
+    shown.current = { scope, rows: latest }
   }
-  const { orders } = shown.current
+  const { rows } = shown.current
   const hold = {
     ref: box,
-    onPointerEnter: (e: PointerEvent) => setPointed(e.pointerType !== 'touch'),
+    // A wall screen's mouse stays wherever somebody left it.
+    onPointerEnter: (e: PointerEvent) => setPointed(e.pointerType !== 'touch' && !box.current?.closest('.wall')),
     onPointerLeave: () => setPointed(false),
   }
-  return { answer, list, orders, hold, isHeld: latest.some((o, i) => o !== orders[i]) }
+  return { rows, hold, isHeld: latest.some((row, i) => row !== rows[i]) }
 }
 
-function timeOf({ created_at }: api.ListedOrder, watermark?: string | null) {
+/** Follows a list of orders, whose rows hold still as in useHeld. */
+export function useOrders(path: string, options = {}) {
+  const answer = useLive(path, options)
+  const list: api.OrderList | null = answer.data
+  const { rows: orders, ...held } = useHeld(list?.orders ?? [], keyOf, path)
+  return { answer, list, orders, ...held }
+}
+
+/** The options for a list that people watch. In a rush, its rows arrive in batches. */
+export const CALM = { interval: 1000 }
+
+/** Returns a function that gives a row its class. Only rows that weren't in the first response make an entrance. */
+export function useArrivals(keys?: string[]) {
+  const first = useRef<string[] | undefined>(undefined)
+  first.current ??= keys
+  return (key: string) => (first.current?.includes(key) ? undefined : 'arrived')
+}
+
+/**
+ * Shows an order's risk while that calls for action, and otherwise its progress. The status `held` doesn't mean that
+ * the shop has put the order on hold, since holds may be off, or newer than the order.
+ */
+function FeedStatus({ of }: { of: api.ListedOrder }) {
+  const isOver = ['dispatched', 'delivered', 'cancelled', 'deleted'].includes(of.state) || of.disputed
+  if (of.risk_status === 'approved' || isOver || (of.refunded && !of.partly_refunded)) return <OrderStatus of={of} />
+  return <Pill of={of.risk_status === 'held' ? ['bad', 'Don’t ship', 'flag'] : RISK[of.risk_status]} />
+}
+
+function timeOf({ created_at }: api.ListedOrder) {
   if (!created_at) return '–'
   const at = Date.parse(created_at)
-  return (watermark && f.newDay(at, Date.parse(watermark))) || f.hms(at)
+  return f.newDay(at, Date.now()) || f.hms(at)
 }
 
 export function OrderFeed({ limit = 8 }: { limit?: number }) {
-  const { answer, list, orders, hold } = useOrders(`/v1/orders?limit=${limit}`)
+  const { answer, list, orders, hold } = useOrders(`/v1/orders?limit=${limit}`, CALM)
+  const entrance = useArrivals(list?.orders.map(keyOf))
   const empty = list?.meta.partial ? (
     <Skeleton height={160} says="Indexing orders…" />
   ) : (
@@ -81,15 +109,15 @@ export function OrderFeed({ limit = 8 }: { limit?: number }) {
           empty
         ) : (
           <>
-            <ol class="order-feed" aria-label="Newest orders">
+            <ol class="feed" aria-label="Newest orders" style={{ '--rows': orders.length }}>
               {orders.map(o => (
-                <li key={keyOf(o)}>
+                <li key={keyOf(o)} class={entrance(keyOf(o))}>
                   <a href={to('orders', o.id)}>
-                    <span class="sm muted">{timeOf(o, list?.meta.watermark)}</span>
+                    <span class="sm muted">{timeOf(o)}</span>
                     <span class="ell">
-                      <span class="mono">{o.number || o.id}</span> <span class="sm muted">{o.country}</span>
+                      <span class="sm muted">{o.country}</span> <span class="mono">{o.number || o.id}</span>
                     </span>
-                    {o.risk_status === 'approved' ? <OrderStatus of={o} /> : <RiskBadge of={o.risk_status} />}
+                    <FeedStatus of={o} />
                     <b class="b">{totalOf(o)}</b>
                   </a>
                 </li>

@@ -1,166 +1,185 @@
-// Today's charts: the day's sales, and the recent past of one metric.
-import { useState } from 'preact/hooks'
+// Home's charts: the day's sales, and the figure of an incident.
+import type { ComponentChildren } from 'preact'
 import type * as api from 'weir/api'
-import { useLive } from '../../api.js'
-import { startOfDay } from '../../format.js'
-import { h } from '../../html.js'
+import { query, useLive } from '../../api.js'
+import * as f from '../../format.js'
+import { Fragment, h } from '../../html.js'
 import { Asked } from '../../parts.js'
+import { figureOf } from '../../range.js'
 import { go } from '../../router.js'
-import { BandChart, type Point } from '../../ui/band.js'
+import { metricOf, ordersAt } from '../../store.js'
+import { BandChart } from '../../ui/band.js'
 import { exploreLink, ordersLink } from '../../links.js'
-import { coverageNote } from '../../shop.js'
-import { SALES, shown, titleOf } from '../../ui/figures.js'
-import { type Day, HOUR, type Labels, MINUTE, earlierWord, isAdditive, iso, ordersOf } from './figures.js'
-import { streamedMoney, useMetric, usualDaysBack, watermark, writer } from './figures.js'
-import { hourUpTo, normalUpTo, rolling } from './rolling.js'
+import { titleOf } from '../../ui/figures.js'
+import { DAY, type Day, HOUR, MINUTE, earlierWord, isAdditive, iso, ordersOf, sliceName } from './figures.js'
+import { useMetric, watermark, writer } from './figures.js'
+import { MAX_SPAN, rolling, runningTotal, spanFor } from './rolling.js'
 
-const STEP = 5 // minutes between the points of the day's line
+const useMarks = (from: number): api.Mark[] => useLive(`/v1/marks?from=${iso(from)}`).data?.marks ?? []
 
-const byStart = (points: Point[]) => new Map(points.map(p => [Date.parse(p.start), p]))
+const Key = ({ kind, children }: { kind: string; children: string }) => (
+  <span>
+    <i class={'today-key ' + kind} />
+    {children}
+  </span>
+)
 
-/** Returns the query for a day's hours and the hour before them. */
-const hoursOf = (start: number, end: number) => ({
-  window: '1h',
-  from: iso(Math.floor(start / HOUR) * HOUR - HOUR),
-  to: iso(end),
-})
+/** Names the newest mark. The others are in the chart's tooltips. */
+function LastMark({ of }: { of: api.Mark[] }) {
+  const mark = of.filter(m => Date.parse(m.time) < watermark.value + MINUTE).at(-1)
+  return mark ? <bdi class="ell" title={mark.text}>{`◆ ${f.clock(Date.parse(mark.time))} ${mark.text}`}</bdi> : null
+}
 
-/**
- * Draws the sales of the preceding hour for each moment of the day, beside an earlier day. Sales have no normal range,
- * so that view, which is the usual one during an incident, shows the money captured.
- */
-export function DayChart({ day, incident }: { day: Day; incident?: api.Incident }) {
-  const [lead, streamed] = [shown(SALES), streamedMoney()]
-  const over = day.now === day.end // its minutes may have expired
-  const hours = useMetric(streamed, { ...hoursOf(day.start, day.end), normal: true })
-  const learned = hours.points.some(p => p.normal)
-  const [chosen, choose] = useState<number | null>(null)
-  const isUsual = (learned || !hours.answer) && (lead === streamed || !!incident)
-  const back = chosen ?? (isUsual ? 0 : usualDaysBack(day))
-  const metric = back ? lead : streamed
-  const [title, hasBand] = [titleOf(metric), learned && metric === streamed]
-  const own = useMetric(metric, over ? hoursOf(day.start, day.end) : { window: '1m', from: iso(day.start - HOUR) })
-  const earlier = startOfDay(day.start, -back)
-  const other = useMetric(back && !over ? metric : null, hoursOf(earlier, startOfDay(earlier, 1)))
-  const marks = useLive(`/v1/marks?from=${iso(day.start)}`).data?.marks
-
-  const [normals, others] = [byStart(hasBand ? hours.points : []), byStart(other.points)]
-  const before = (t: number) =>
-    others.size ? hourUpTo(t - day.start + earlier, start => Number(others.get(start)?.value ?? 0)) : undefined
-  // Imported events may be ahead of the watermark.
-  const newest = day.past ? own.points.filter(p => p.count).at(-1) : undefined
-  const now = Math.min(day.end, Math.max(day.now, newest ? Date.parse(newest.end) : 0))
-  const last = now + Math.floor((day.end - now) / (STEP * MINUTE)) * STEP * MINUTE
-  const points: Point[] = over
-    ? (hasBand ? hours : own).points.filter(p => Date.parse(p.start) >= day.start)
-    : rolling(own.points, { from: day.start, to: last, span: 60, step: STEP, additive: true }).map(p => {
-        const end = Date.parse(p.end)
-        const previous = { value: before(end) ?? null }
-        return { ...p, value: end > now ? null : p.value, normal: normalUpTo(end, normals), previous }
-      })
-  const wordOf = (days: number) => (days ? earlierWord(day, days) : 'Normal range')
-  const name = wordOf(back)
-  const note = coverageNote(own.answer)
+/** The large chart's heading and legend. */
+function Caption(props: { title: string; href: string; children: ComponentChildren }) {
   return (
-    <div class="today-chart">
-      <div class="row wrap">
-        <h2>
-          <a class="plain" href={exploreLink({ metric, from: day.start, to: day.end })}>
-            {title} per hour
-          </a>
-        </h2>
-        <div class="legend">
-          {hasBand && (
-            <span class="hide-s">
-              <i class="today-key range" />
-              normal
-            </span>
-          )}
-          <span class="hide-s">
-            <i class="today-key" />
-            {day.past ? 'that day' : 'today'}
-          </span>
-          {others.size > 0 && (
-            <span class="hide-s">
-              <i class="today-key before" />
-              {name}
-            </span>
-          )}
-          {note && <span>{note}</span>}
-        </div>
-        <span class="sp" />
-        {!over && (
-          <div class="seg s" role="group" aria-label="Compare with">
-            {[7, 1, 0].map(days => (
-              <button aria-pressed={days === back} disabled={!days && !learned} onClick={() => choose(days)}>
-                {wordOf(days)}
-              </button>
-            ))}
-          </div>
-        )}
-      </div>
-      <Asked of={own.asked} height={216}>
-        <BandChart
-          points={points}
-          from={day.start}
-          to={day.end}
-          additive={over}
-          format={writer(own.answer)}
-          label={`${title} per hour${hasBand ? ', on its normal range' : ''}`}
-          since={incident?.since}
-          marks={marks}
-          previous={`${name}, about`}
-          onPick={(from, to) => go(ordersOf(metric, { from, to }))}
-        />
-      </Asked>
+    <div class="row wrap today-caption">
+      <h2>
+        <a class="plain" href={props.href}>
+          {props.title}
+        </a>
+      </h2>
+      <div class="legend">{props.children}</div>
     </div>
   )
 }
 
-interface RecentProps {
+interface DayProps {
+  day: Day
   metric: string
-  label: string
-  labels?: Labels
-  /** The start of the chart. Without it, the chart shows the past 3 hours, or 24 if it is hourly. */
-  from?: number
-  hourly: boolean
-  incident?: api.Incident
 }
 
-/** Each point of a chart of minutes covers this many. */
-export const SPAN = 10
+/** Follows a figure through a whole day. The facts have every quarter hour, but the stream only hours. */
+function useWindows(metric: string, from: number) {
+  const isStored = !!figureOf(metric) && from >= ordersAt().stored
+  const range = { from: iso(from), to: iso(f.startOfDay(from, 1)) }
+  const source = isStored ? { window: '15m', source: 'facts' } : { window: '1h' }
+  return useMetric(isStored || metricOf(metric) ? metric : null, { ...source, ...range })
+}
 
-/** Draws a metric's recent past on its normal range. */
-export function RecentChart({ metric, label, labels, from, hourly, incident }: RecentProps) {
-  const additive = isAdditive(metric)
-  const ended = incident?.ended_at ? Date.parse(incident.ended_at) + (hourly ? 6 * HOUR : HOUR / 2) : Infinity
-  const to = Math.min(watermark.value, ended)
-  const first = from ?? to - (hourly ? 24 : 3) * HOUR
-  const lead = hourly ? 0 : SPAN * MINUTE
-  const range = {
-    from: from ? iso(from - lead) : hourly ? 'now-24h' : `now-${180 + SPAN}m`,
-    to: to === ended ? iso(ended) : undefined,
-  }
-  const params = { window: hourly ? '1h' : '1m', ...range, normal: true }
-  const { asked, answer, points } = useMetric(metric, params, labels)
-  const cut = incident && Date.parse(incident.since)
-  const max = answer?.unit === 'ratio' ? 1 : undefined
-  // An average includes the current minute, so that a new incident shows at once.
-  const shape = { from: first, to: additive ? to : to + MINUTE, span: SPAN, step: 1, additive, cut, max }
+/** Draws how the day's sales add up, beside an earlier day's. `before` is that day's figure at this time. */
+export function DayChart({ day, metric, ...other }: DayProps & { daysBack: number; before: number | null }) {
+  const earlierStart = f.startOfDay(day.start, -other.daysBack)
+  const [own, earlier] = [useWindows(metric, day.start), useWindows(metric, earlierStart)]
+  const marks = useMarks(day.start)
+  const now = Math.min(day.end, day.now + MINUTE)
+  const step = own.answer?.window === '1h' || earlier.answer?.window === '1h' ? HOUR : 15 * MINUTE
+  const ends = new Set([now, day.end])
+  for (let t = day.start + step; t < day.end; t += step) ends.add(t)
+  const points = [...ends]
+    .sort((a, b) => a - b)
+    .map((end, i, all) => {
+      const then = end === day.end ? Infinity : f.shiftDays(end, -other.daysBack)
+      const previous = end === now ? other.before : runningTotal(earlier.points, then)
+      return {
+        start: iso(all[i - 1] ?? day.start),
+        end: iso(end),
+        covers: day.start,
+        value: end > now ? null : runningTotal(own.points, end === now ? Infinity : end),
+        previous: { value: earlier.points.length ? previous : null },
+      }
+    })
+  const [title, name] = [titleOf(metric) + ' through the day', earlierWord(day, other.daysBack)]
   return (
-    <Asked of={asked} height={128}>
-      <BandChart
-        compact
-        points={hourly ? points : rolling(points, shape)}
-        from={hourly ? Math.floor(first / HOUR) * HOUR : first}
-        additive={additive}
-        format={writer(answer)}
-        label={label}
-        since={incident?.since}
-        until={incident?.ended_at}
-        marks={incident?.marks}
-        onPick={(from, to) => go(ordersLink({ metric, where: labels, from, to }))}
-      />
-    </Asked>
+    <>
+      <Caption title={title} href={exploreLink({ metric, from: day.start, to: day.end })}>
+        <Key kind="own">{day.past ? 'That day' : 'Today'}</Key>
+        {earlier.points.length > 0 && <Key kind="before">{name}</Key>}
+        <LastMark of={marks} />
+      </Caption>
+      <Asked of={own.asked} height={200}>
+        <BandChart
+          filled
+          points={points}
+          format={writer(own.points.length ? own.answer : (earlier.answer ?? own.answer))}
+          label={`${title}, as a running total`}
+          marks={marks}
+          previous={name}
+          onPick={(from, to) => go(ordersOf(metric, { from, to }))}
+        />
+      </Asked>
+    </>
+  )
+}
+
+/** Draws the day's sales by the hour, on their normal range. */
+export function HourChart({ day, metric }: DayProps) {
+  const hours = metricOf(metric) ? { window: '1h' } : { window: 'hour', tz: f.zone() }
+  const range = { from: iso(day.start), to: iso(day.end) }
+  const { asked, answer, points } = useMetric(metric, { ...hours, ...range, normal: true })
+  const marks = useMarks(day.start)
+  const title = titleOf(metric) + ' per hour'
+  return (
+    <>
+      <Caption title={title} href={exploreLink({ metric, ...range })}>
+        {points.some(p => p.normal) ? <Key kind="range">Normal</Key> : answer && 'No normal range yet'}
+      </Caption>
+      <Asked of={asked} height={200}>
+        <BandChart
+          additive
+          {...{ points, marks, ...range }}
+          format={writer(answer)}
+          label={`${title}, on its normal range`}
+          onPick={(from, to) => go(ordersOf(metric, { from, to }))}
+        />
+      </Asked>
+    </>
+  )
+}
+
+/** Reports whether an incident has a figure whose minutes can be added up or averaged. */
+export const isCharted = ({ metric }: api.Incident) =>
+  ['count', 'sum', 'ratio'].includes((metricOf(metric) ?? figureOf(metric))?.kind ?? '') && !figureOf(metric)?.stock
+
+/** Draws an incident's own figure on its normal range: by the minute, or by the hour if it is long or long ago. */
+export function IncidentChart({ incident, isLarge }: { incident: api.Incident; isLarge?: boolean }) {
+  const { metric, labels } = incident
+  const additive = isAdditive(metric)
+  const since = Date.parse(incident.since)
+  const end = incident.ended_at ? Date.parse(incident.ended_at) : watermark.value
+  const hourly = end - since > 5 * HOUR || watermark.value - since > DAY
+  const [step, around] = hourly ? [HOUR, 12 * HOUR] : [MINUTE, HOUR / 2]
+  const from = Math.floor((since - around) / step) * step
+  const last = incident.ended_at ? Math.ceil((end + around) / step) * step : Infinity
+  const range = { from: iso(hourly ? from : from - MAX_SPAN * MINUTE), to: incident.ended_at && iso(last) }
+  // A monitor's filter can have more than its labels, and fields that only the facts know.
+  const ofMonitor = incident.monitor ? new URLSearchParams(incident.orders) : null
+  const where = ofMonitor?.has('where') ? ofMonitor.getAll('where') : undefined
+  const params = { window: hourly ? '1h' : '1m', ...range, normal: true, where, source: ofMonitor && 'auto' }
+  const { asked, answer, points } = useMetric(metric, params, labels)
+  const marks = useMarks(from)
+  const span = spanFor(points, since)
+  // An average includes the current minute, so that a new incident shows at once.
+  const to = Math.min(last, watermark.value + (additive ? 0 : MINUTE))
+  const max = answer?.unit === 'ratio' ? 1 : undefined
+  const slice = where && where.length > Object.keys(labels).length ? where.join(', ') : sliceName(labels)
+  const title = [titleOf(metric), slice].filter(Boolean).join(': ')
+  const source = answer?.source === 'facts' ? 'facts' : ''
+  const ordersIn = (from: number, to: number) =>
+    '/orders?' + query({ metric, source, where, from: iso(from), to: iso(to) })
+  return (
+    <>
+      {isLarge && (
+        <Caption title={title} href={exploreLink({ metric, where: labels, from })}>
+          <span>{hourly ? 'by the hour' : span > 1 ? `each minute, over the past ${span}` : 'by the minute'}</span>
+          {points.some(p => p.normal) && <Key kind="range">Normal</Key>}
+          <LastMark of={marks} />
+        </Caption>
+      )}
+      <Asked of={asked} height={isLarge ? 200 : 128}>
+        <BandChart
+          compact={!isLarge}
+          points={hourly ? points : rolling(points, { from, to, span, step: 1, additive, cut: since, max })}
+          {...{ from, additive, marks }}
+          format={writer(answer)}
+          label={'Chart: ' + title}
+          since={incident.since}
+          until={incident.ended_at}
+          onPick={(from, to) =>
+            go(where ? ordersIn(from, to) : ordersLink({ metric, source, where: labels, from, to }))
+          }
+        />
+      </Asked>
+    </>
   )
 }

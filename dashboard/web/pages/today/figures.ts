@@ -21,8 +21,10 @@ export type Labels = Record<string, string>
 export interface Day {
   start: number
   end: number
-  /** The watermark, to the minute. For a day that is over, it is the day's end. */
+  /** How far the data reaches, to the minute. For a day that is over, it is the day's end. */
   now: number
+  /** Orders are ahead of the watermark, as just after an import. The API's `now` is then too early. */
+  isAhead: boolean
   /** The data isn't current, as after the import of a file. */
   past: boolean
 }
@@ -39,15 +41,12 @@ export const iso = (t: number) => new Date(t).toISOString().replace('.000', '')
 export const isAdditive = (metric: string) =>
   ['count', 'sum'].includes((metricOf(metric) ?? figureOf(metric))?.kind ?? '')
 
-/** Returns the streaming metric of the shop's money. Unlike Sales, it has a normal range. */
-export const streamedMoney = () => (shop.value.payments ? 'revenue' : 'gmv')
-
 /** Keeps a figure current, with money in the base currency. It asks nothing if the figure doesn't exist. */
 export function useMetric(metric: string | null, params: Record<string, unknown>, labels: Labels = {}) {
-  const where = Object.entries(labels).map(condition => written([condition]))
+  const where = params.where ?? Object.entries(labels).map(condition => written([condition]))
   const isStored = !!metric && !!figureOf(metric) && (params.source === 'facts' || !metricOf(metric))
   // The metrics may no longer have the hours of the last order's day.
-  const source = isStored ? 'facts' : lastOrder(watermark.value) ? 'auto' : ''
+  const source = isStored ? 'facts' : params.source === 'auto' || lastOrder(watermark.value) ? 'auto' : ''
   const search = query({ ...params, where, convert: true, source })
   const asked = useLive(isStored || (metric && metricOf(metric)) ? `/v1/metrics/${metric}?${search}` : null)
   const answer: api.Answer | null = asked.data
@@ -72,18 +71,22 @@ export const reportLink = (day: Day) =>
 
 /** Returns the day to show, or null until it is known. */
 export function useDay(): Day | null {
-  const now = watermark.value
+  const mark = watermark.value
   const recent = useMetric('orders', { window: 'all', from: 'now-48h' })
   const dormant = recent.value === 0
   const last = Date.parse(facts.value?.last_order ?? '')
   // Without the facts, the last order's time comes from the metric's hourly windows.
   const hours = useMetric(dormant && !last ? 'orders' : null, { window: '1h' })
-  if (!now || (dormant && !last && !hours.answer && !hours.asked.error)) return null
+  if (!mark || (dormant && !last && !hours.answer && !hours.asked.error)) return null
+  // The watermark waits for the slowest stream, such as an export's payments. An order with a future date is ignored.
+  const now = last <= Date.now() ? Math.max(mark, Math.floor(last / MINUTE) * MINUTE) : mark
   const counted = Date.parse(hours.points.filter(p => Number(p.value) > 0).at(-1)?.start ?? '')
-  const newest = dormant ? last || counted : recent.answer ? 0 : lastOrder(now)
+  const isOld = Date.now() - now > HOUR
+  const hasEnded = dormant || (isOld && last < f.startOfDay(now) && Date.now() >= f.startOfDay(now, 1))
+  const newest = hasEnded ? last || counted : recent.answer ? 0 : lastOrder(now)
   const at = newest ? Math.min(now, newest) : now
   const [start, end] = [f.startOfDay(at), f.startOfDay(at, 1)]
-  return { start, end, now: Math.min(now, end), past: !!newest || Date.now() - now > HOUR }
+  return { start, end, now: Math.min(now, end), past: !!newest || isOld, isAhead: now - mark > MINUTE || mark < start }
 }
 
 /** Returns the range of the day so far, or of the same hours some days before. Relative ends keep the URL stable. */
@@ -91,6 +94,7 @@ export function soFar(day: Day, daysBack = 0) {
   const from = f.startOfDay(day.start, -daysBack)
   if (day.now === day.end) return { from: iso(from), to: iso(f.startOfDay(from, 1)) }
   if (!daysBack) return { from: iso(from), to: day.past ? iso(day.end) : undefined }
+  if (day.isAhead) return { from: iso(from), to: iso(day.now + MINUTE - (day.start - from)) }
   return { from: iso(from), to: `now-${(day.start - from) / 1000 - 60}s/1m` } // with the running minute
 }
 
@@ -161,12 +165,21 @@ export function amount(minor: number, currency: string, exponent: number) {
   return f.moneyOf(major.toFixed(Math.abs(major) >= 1000 ? 0 : exponent), currency)
 }
 
+/** From this ratio on, "4 times" is easier to grasp than a percentage. */
+export const MANY_TIMES = 3
+
 const WEEKDAYS = ['Sunday', 'Monday', 'Tuesday', 'Wednesday', 'Thursday', 'Friday', 'Saturday']
 /** Names a weekday in English, because it is part of a sentence. */
 export const weekdayOf = (t: number) => WEEKDAYS[new Date(t + f.offset(t)).getUTCDay()]
 
 /** Writes a time, with its date if that isn't the day shown. */
 export const timeOn = (day: Day, t: number) => (t >= day.start && t < day.end ? f.clock(t) : f.stamp(t, 0))
+
+/** Reports whether a label has a value of its own. */
+export const isNamed = (value?: string) => !!value && value !== '(none)' && value !== '(other)'
+
+/** Returns the color for a share of payments that succeed. */
+export const successTone = (share: number) => (share < 0.5 ? 'bad' : share < 0.8 ? 'warn' : 'good')
 
 const countries = new Intl.DisplayNames('en', { type: 'region' })
 const METHODS = new Map(Object.entries({ paypal: 'PayPal', apple_pay: 'Apple Pay', google_pay: 'Google Pay' }))
@@ -175,4 +188,10 @@ const METHODS = new Map(Object.entries({ paypal: 'PayPal', apple_pay: 'Apple Pay
 export function nameOf(label: string, value: string): string {
   if (label === 'country' && /^[A-Z]{2}$/.test(value)) return countries.of(value) ?? value
   return label === 'method' ? (METHODS.get(value) ?? sentence(value)) : value
+}
+
+/** Names a slice, such as "PayPal in France". */
+export function sliceName({ country, ...rest }: Labels) {
+  const what = Object.entries(rest).map(([label, value]) => nameOf(label, value))
+  return [what.join(', '), country && nameOf('country', country)].filter(Boolean).join(' in ')
 }

@@ -12,9 +12,8 @@ import { AlertMe } from '../../ui/alertme.js'
 import { estimate, isOfConnection } from '../../ui/items.js'
 import { exploreLink, ordersLink } from '../../links.js'
 import { hasRole } from '../../session.js'
-import { metricOf } from '../../store.js'
-import { RecentChart } from './charts.js'
-import { DAY, type Day, HOUR, type Labels, nameOf, timeOn, watermark } from './figures.js'
+import { IncidentChart, isCharted } from './charts.js'
+import { type Day, HOUR, type Labels, nameOf, sliceName, timeOn } from './figures.js'
 
 const REASONS = {
   sale: 'A sale or a campaign',
@@ -25,23 +24,15 @@ const REASONS = {
 const ICONS: Labels = { country: 'pin', method: 'card', carrier: 'truck', category: 'box' }
 const MAX_NAMED = 4
 
-/** Names a slice, such as "PayPal in France". */
-function sliceName({ country, ...rest }: Labels) {
-  const what = Object.entries(rest).map(([label, value]) => nameOf(label, value))
-  return [what.join(', '), country && nameOf('country', country)].filter(Boolean).join(' in ')
-}
-
 interface Props {
   incident: api.Incident
   day: Day
   /** The address names this incident. */
   chosen: boolean
-  /** The shop has too few orders for charts of minutes. */
-  small: boolean
   onChange: () => void
 }
 
-export function IncidentRow({ incident, day, chosen, small, onChange }: Props) {
+export function IncidentRow({ incident, day, chosen, onChange }: Props) {
   const { id, metric, labels, status } = incident
   const row = useRef<HTMLLIElement>(null)
   useEffect(() => {
@@ -66,10 +57,7 @@ export function IncidentRow({ incident, day, chosen, small, onChange }: Props) {
   }
 
   const isConnection = isOfConnection(incident)
-  const since = Date.parse(incident.since)
-  const end = incident.ended_at ? Date.parse(incident.ended_at) : watermark.value
-  const hourly = small || end - since > 5 * HOUR || watermark.value - since > DAY
-  const from = since - (hourly ? 12 * HOUR : HOUR)
+  const from = Date.parse(incident.since) - HOUR
   return (
     <li class={'today-incident' + (chosen ? ' chosen' : '')} ref={row} tabIndex={-1}>
       {status === 'open' ? <Severity of={incident.severity} bare /> : <Icon name="check" />}
@@ -121,11 +109,7 @@ export function IncidentRow({ incident, day, chosen, small, onChange }: Props) {
           )}
         </div>
       </div>
-      <div class="today-trend">
-        {metricOf(metric) && (
-          <RecentChart {...{ metric, labels, from, hourly, incident }} label={`Chart: ${incident.title}`} />
-        )}
-      </div>
+      <div class="today-trend">{isCharted(incident) && <IncidentChart incident={incident} />}</div>
       {incident.lost && <Cost loss={incident.lost} open={status === 'open'} />}
       {asking && (
         <Dialog title="Why isn’t this a problem?" onClose={() => setAsking(false)}>

@@ -7,8 +7,8 @@ import { plural } from '../../say.js'
 import { exploreLink, ordersLink } from '../../links.js'
 import { coverageNote } from '../../shop.js'
 import { SALES } from '../../ui/figures.js'
-import { type Day, SUCCESS, earlierWord, nameOf, ordersOf, reportLink, soFar, timeOn } from './figures.js'
-import { type Totals, useEarlier, useMetric } from './figures.js'
+import { type Day, SUCCESS, earlierWord, isNamed, nameOf, ordersOf, reportLink, soFar, timeOn } from './figures.js'
+import { type Totals, successTone, useEarlier, useMetric } from './figures.js'
 
 const MAX_COUNTRIES = 6
 const MAX_METHODS = 4
@@ -118,12 +118,13 @@ function largest(series: api.Answer['series'], label: string, failing: api.Incid
   return [...sizes.keys()].sort((a, b) => hit(b) - hit(a) || sizes.get(b)! - sizes.get(a)!).slice(0, limit)
 }
 
-/** Shows payment success for the day, or since payments began to fail. Only an incident makes a cell red. */
+/** Shows payment success for the day, or since payments began to fail. An incident makes a cell solid red. */
 export function Matrix({ day, incidents }: { day: Day; incidents: api.Incident[] }) {
   const failing = incidents.filter(i => i.kind === 'failing')
   const range = failing.length ? { from: failing[0].since } : soFar(day)
   const { asked, answer } = useMetric(SUCCESS, { window: 'all', ...range, by: 'country,method' })
-  const series = answer?.series.filter(s => s.points[0]?.value != null) ?? []
+  const all = answer?.series.filter(s => s.points[0]?.value != null) ?? []
+  const series = all.filter(s => isNamed(s.labels.country) && isNamed(s.labels.method))
   const methods = largest(series, 'method', failing, MAX_METHODS)
   const cell = (where: { country: string; method: string }) => {
     const point = series.find(s => s.labels.country === where.country && s.labels.method === where.method)?.points[0]
@@ -131,7 +132,7 @@ export function Matrix({ day, incidents }: { day: Day; incidents: api.Incident[]
     const within = (i: api.Incident) => Object.entries(i.labels).every(([l, v]) => where[l as 'country'] === v)
     const bad = Number(point.value) < 1 && failing.some(within)
     return (
-      <td class={bad ? 'failing' : undefined}>
+      <td class={bad ? 'failing' : successTone(Number(point.value))}>
         <a href={ordersLink({ metric: SUCCESS, where, ...range })} title={plural(point.count, 'payment')}>
           {f.percent(Number(point.value), 0)}%{bad && <span class="sr">, failing</span>}
         </a>
@@ -152,7 +153,7 @@ export function Matrix({ day, incidents }: { day: Day; incidents: api.Incident[]
     >
       <Asked of={asked}>
         {series.length === 0 ? (
-          <State icon="card" title="No payments yet" />
+          <State icon="card" title={all.length ? 'No payment has a country and a method' : 'No payments yet'} />
         ) : (
           <table class="today-matrix">
             <thead>

@@ -1,5 +1,4 @@
-// Turns minutes into a line that can be read: each point covers the minutes that lead up to it.
-import type * as api from 'weir/api'
+// Turns windows into a line that can be read: each point covers the windows that lead up to it.
 import type { Point } from '../../ui/band.js'
 
 const MINUTE = 60e3
@@ -49,17 +48,15 @@ export function rolling(minutes: Point[], { from, to, span, step, additive, cut 
   return points
 }
 
-/** Estimates a figure for the hour that ends at t, from the two clock hours that it overlaps. */
-export function hourUpTo(t: number, ofHour: (start: number) => number | undefined) {
-  const hour = 60 * MINUTE
-  const start = Math.floor(t / hour) * hour
-  const share = (t - start) / hour
-  const [before, after] = [ofHour(start - hour), share ? ofHour(start) : 0]
-  return before == null || after == null ? undefined : before * (1 - share) + after * share
+export const MAX_SPAN = 60
+
+/** Returns how many minutes a point must cover to have a few events, judging by the hour before t. */
+export function spanFor(minutes: Point[], t: number) {
+  const hour = minutes.filter(p => Date.parse(p.start) >= t - MAX_SPAN * MINUTE && Date.parse(p.end) <= t)
+  const perMinute = hour.reduce((sum, p) => sum + (p.count ?? 0), 0) / MAX_SPAN
+  return [1, 5, 15].find(span => span * perMinute >= 4) ?? MAX_SPAN
 }
 
-/** Estimates the normal range of the hour that ends at t. */
-export function normalUpTo(t: number, hours: Map<number, Point>): api.NormalRange | undefined {
-  const [low, mid, high] = (['low', 'mid', 'high'] as const).map(k => hourUpTo(t, s => hours.get(s)?.normal?.[k]))
-  return low == null || mid == null || high == null ? undefined : { low, mid, high }
-}
+/** Adds up the windows that have ended by t. */
+export const runningTotal = (windows: Point[], t: number) =>
+  windows.reduce((sum, p) => sum + (Date.parse(p.end) <= t ? Number(p.value ?? 0) : 0), 0)

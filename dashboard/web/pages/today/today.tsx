@@ -1,4 +1,4 @@
-// The home page: are we selling normally, and if not, where, since when, and at what cost?
+// The home page: what is selling right now, whether that is normal, and if not, where, since when, and at what cost.
 import { computed } from '@preact/signals'
 import type * as api from 'weir/api'
 import { useLive } from '../../api.js'
@@ -6,34 +6,36 @@ import * as f from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
 import { undoLast, useKeys } from '../../notice.js'
-import { Asked, Panel, Skeleton, State, Strip, words } from '../../parts.js'
-import { route, set } from '../../router.js'
-import { catalogue, fresh, metricOf, overTime } from '../../store.js'
-import { AlertMe } from '../../ui/alertme.js'
+import { Asked, Panel, Skeleton, State } from '../../parts.js'
+import { route } from '../../router.js'
+import { catalogue, fresh, metricOf } from '../../store.js'
 import { Unchecked } from '../../ui/caveats.js'
 import { OrderFeed } from '../../ui/feed.js'
-import { titleOf } from '../../ui/figures.js'
-import { openIncidents } from '../../ui/inbox.js'
+import { hasCases, openIncidents } from '../../ui/inbox.js'
 import { Heading, IncidentItem, isOfConnection } from '../../ui/items.js'
 import { lazy } from '../../ui/lazy.js'
-import { exploreLink, ordersLink } from '../../links.js'
 import { hasRole } from '../../session.js'
-import { coverageNote, shop } from '../../shop.js'
+import { shop } from '../../shop.js'
+import { useHealth } from '../../ui/health.js'
+import { Staleness, Wall, isWall } from '../../ui/wall.js'
 import { OpenCases } from './cases.js'
-import { RecentChart, SPAN } from './charts.js'
-import { Earlier, useResolved } from './earlier.js'
-import { type Day, SUCCESS, streamedMoney, useDay, useMetric, useTotals, weekdayOf } from './figures.js'
-import { Matrix, Numbers } from './numbers.js'
-import { HealthBanner, useHealth } from '../../ui/health.js'
+import { type Day, SUCCESS, useDay, useTotals } from './figures.js'
+import { Recent } from './recent.js'
+import { useResolved } from './resolved.js'
+import { Sales } from './sales.js'
 import { Verdict } from './verdict.js'
 
-const IncidentRow = lazy(() => import('./incidents.js').then(m => m.IncidentRow))
+const below = () => import('./below.js')
+const IncidentRow = lazy(() => below().then(m => m.IncidentRow))
+const Earlier = lazy(() => below().then(m => m.Earlier))
+const Numbers = lazy(() => below().then(m => m.Numbers))
+const Matrix = lazy(() => below().then(m => m.Matrix))
 const Setup = lazy(() => import('../../ui/settings/setup.js').then(m => m.Setup))
 
-/** With fewer orders an hour, charts show hours instead of minutes. */
-const BUSY = 60
 /** How far back the normal ranges reach. */
 const NORMAL_DAYS = 56
+/** How many of the newest orders fit beside the charts. */
+const FEED = 10
 
 /** How much of a backlog is loaded, in percent. It is undefined if there is none. */
 const loaded = computed(() => (fresh.value as { loading?: number }).loading)
@@ -42,29 +44,25 @@ export function Today() {
   const day = useDay()
   const asked = openIncidents.value
   const resolved = useResolved(day)
-  const wall = route.value.params.has('wall')
-  useKeys({ u: undoLast, ...(wall && { Escape: () => set({ wall: '' }) }) })
+  useKeys({ u: undoLast })
   const isLoading = day?.past && loaded.value != null // the page would race through the past days
   const ready = day && !isLoading && catalogue.value.overview.currency && (asked.data || asked.error) && resolved
-  return (
-    <main class={'main today' + (wall ? ' today-wall' : '')} id="main" tabIndex={-1}>
-      {ready ? (
-        <Report
-          day={day}
-          list={asked.stale ? null : asked.data}
-          resolved={resolved}
-          reload={asked.reload}
-          wall={wall}
-        />
-      ) : (
-        <Wait wall={wall} />
-      )}
+  const content = ready ? (
+    <Report day={day} list={asked.stale ? null : asked.data} resolved={resolved} reload={asked.reload} />
+  ) : (
+    <Wait />
+  )
+  return isWall() ? (
+    <Wall title="Home">{content}</Wall>
+  ) : (
+    <main class="main today" id="main" tabIndex={-1}>
+      {content}
     </main>
   )
 }
 
 /** Stands in for the report until there are orders, and weir knows how far they reach. */
-function Wait({ wall }: { wall: boolean }) {
+function Wait() {
   const isEmpty = loaded.value == null && !catalogue.value.overview.currency
   const problems = openIncidents.value.data?.incidents.filter(isOfConnection) ?? []
   const connect = hasRole('admin') && (
@@ -75,9 +73,8 @@ function Wait({ wall }: { wall: boolean }) {
   )
   return (
     <>
-      <div class="head">
+      <div class={isWall() ? 'sr' : 'head'}>
         <h1>Home</h1>
-        {wall && <WallControls wall />}
       </div>
       {problems.length > 0 && (
         <ul class="panel today-problems">
@@ -86,7 +83,7 @@ function Wait({ wall }: { wall: boolean }) {
           ))}
         </ul>
       )}
-      {!wall && hasRole('admin') && <Setup isEmpty={isEmpty} />}
+      {!isWall() && hasRole('admin') && <Setup isEmpty={isEmpty} />}
       <section class="panel pad today-wait">
         {loaded.value != null ? (
           <State
@@ -110,70 +107,33 @@ function Wait({ wall }: { wall: boolean }) {
   )
 }
 
-/** Says so if the figures are incomplete or out of date. It is separate because freshness changes twice a second. */
-const Staleness = () => <Strip f={fresh.value} />
-
-/** Switches the wall screen on or off. On the wall, it also says what the hidden banner and top bar would. */
-function WallControls({ wall }: { wall: boolean }) {
-  return (
-    <>
-      {wall && catalogue.value?.overview.demo && <b class="strip info">Demo data</b>}
-      <span class="sp" />
-      <button class={'btn s ghost' + (wall ? '' : ' hide-s')} onClick={() => set({ wall: wall ? '' : '1' }, false)}>
-        <Icon name={wall ? 'x' : 'tv'} size="12" />
-        {wall ? 'Leave wall screen' : 'Wall screen'}
-      </button>
-      {wall && <Freshness />}
-    </>
-  )
-}
-
-function Freshness() {
-  const [kind, icon, word] = words(fresh.value)
-  return (
-    <span class={'fresh ' + kind}>
-      <Icon name={icon} size="14" fill={kind === 'live'} />
-      {word.replace(/,$/, '')}
-    </span>
-  )
-}
-
-function Report(props: {
-  day: Day
-  list: api.IncidentList | null
-  resolved: api.Incident[]
-  reload: () => void
-  wall: boolean
-}) {
-  const { day, list, resolved, wall } = props
+function Report(props: { day: Day; list: api.IncidentList | null; resolved: api.Incident[]; reload: () => void }) {
+  const { day, list, resolved } = props
   const open = list?.incidents ?? []
   const id = route.value.params.get('incident')
-  const closed = id && !open.some(i => i.id === id)
+  const closed = id && !isWall() && !open.some(i => i.id === id)
   const linked = useLive(closed ? '/v1/incidents/' + encodeURIComponent(id) : null)
-  const pace = useMetric('orders', { window: 'all', from: 'now-24h' }).value
-  const small = pace != null && pace < 24 * BUSY
   const totals = useTotals(day)
-  const health = useHealth()
+  const { trouble } = useHealth()
   const changed = () => [props.reload(), linked.reload()]
   const rows = (incidents: api.Incident[]) => (
     <ul class="panel">
       {incidents.map(i => (
-        <IncidentRow key={i.id} incident={i} day={day} chosen={i.id === id} small={small} onChange={changed} />
+        <IncidentRow key={i.id} incident={i} day={day} chosen={i.id === id} onChange={changed} />
       ))}
     </ul>
   )
   const { labels = [] } = metricOf(SUCCESS) ?? {}
   const matrix = shop.value.payments && labels.includes('country') && labels.includes('method')
-  const date = `${weekdayOf(day.start)} ${f.day(day.start, day.past)}`
+  const allOrders = (
+    <a class="link sm" href="/orders">
+      All orders
+    </a>
+  )
   return (
     <>
-      <div class="head">
-        <p>{`${date}${day.now < day.end ? ', ' + f.clock(day.now) : ''} ${f.zoneWord()}`}</p>
-        <WallControls wall={wall} />
-      </div>
-      <Staleness />
+      {!isWall() && <Staleness />}
       <Unchecked from={f.startOfDay(day.start, -NORMAL_DAYS)} to={day.end} />
-      {wall ? <HealthBanner health={health} /> : hasRole('admin') && <Setup isEmpty={false} />}
       {closed && (
         <>
           <Heading title="Linked incident" />
@@ -183,21 +143,32 @@ function Report(props: {
           <Heading title={day.past ? 'Latest day' : 'Right now'} />
         </>
       )}
-      <Verdict day={day} list={list} resolved={resolved} totals={totals} trouble={health.trouble} />
-      {open.length > 0 && (
+      <Verdict {...{ day, list, resolved, totals, trouble }} />
+      <div class="today-live">
+        <div class="col">
+          <Sales day={day} totals={totals} incidents={open} />
+          {metricOf('orders') && <Recent />}
+        </div>
+        <div class="col">
+          <Panel id="p-feed" title="Newest orders" span={12} controls={allOrders}>
+            <OrderFeed limit={FEED} />
+          </Panel>
+          {hasCases.value && <OpenCases />}
+        </div>
+      </div>
+      {!isWall() && (
         <>
-          <Heading id="wrong" title="What’s wrong" note="biggest loss first" />
-          {rows(open)}
-        </>
-      )}
-      {!wall && <OpenCases />}
-      {!wall && <Earlier day={day} incidents={resolved.filter(i => i.id !== id)} />}
-      {!wall && <Live day={day} incidents={open} small={small} />}
-      {!(wall && open.length) && (
-        <>
+          {open.length > 0 && (
+            <>
+              <Heading id="wrong" title="What’s wrong" note="biggest loss first" />
+              {rows(open)}
+            </>
+          )}
+          {hasRole('admin') && <Setup isEmpty={false} />}
+          <Earlier day={day} incidents={resolved.filter(i => i.id !== id)} />
           <Heading
-            title={day.past ? date : 'Today so far'}
-            note="normal: the same weekday and hours in the past 8 weeks"
+            title={day.past ? f.day(day.start, true) : 'Today so far'}
+            note={`normal: the same weekday and hours in the past 8 weeks. Times are in ${f.zoneWord()}`}
           />
           <div class="grid">
             <Numbers day={day} totals={totals} span={matrix ? 7 : 12} isAlarmed={list?.state === 'below_normal'} />
@@ -206,71 +177,5 @@ function Report(props: {
         </>
       )}
     </>
-  )
-}
-
-function Live({ day, incidents, small }: { day: Day; incidents: api.Incident[]; small: boolean }) {
-  const charts = ['orders', streamedMoney(), shop.value.payments ? SUCCESS : 'aov', 'shipments_dispatched'].filter(
-    metric => day.now < day.end && metricOf(metric),
-  )
-  const note = small ? 'the past hour, and the day before it' : `the past ${SPAN} minutes, and the 3 hours before them`
-  return (
-    <>
-      <Heading title={day.past ? 'Latest' : 'Live'} note={charts.length ? note : ''}>
-        <a class="link sm" href={overTime('overview')}>
-          All charts
-        </a>
-      </Heading>
-      <div class="grid today-live">
-        {charts.map(metric => (
-          <Small key={metric} metric={metric} hourly={small} incident={incidents.find(i => i.metric === metric)} />
-        ))}
-        <Panel
-          id="p-feed"
-          title="Newest orders"
-          span={charts.length ? 6 : 12}
-          controls={
-            <a class="link sm" href="/orders">
-              All orders
-            </a>
-          }
-        >
-          <OrderFeed limit={8} />
-        </Panel>
-      </div>
-    </>
-  )
-}
-
-function Small(props: { metric: string; hourly: boolean; incident?: api.Incident }) {
-  const { metric, hourly } = props
-  const title = titleOf(metric)
-  const minutes = hourly ? 60 : SPAN
-  // A small shop's figure includes the current minute, so that its first orders show at once.
-  const range = { from: `now-${minutes}m`, to: hourly ? undefined : 'now' }
-  const { asked, answer, text, points } = useMetric(metric, { window: 'all', ...range })
-  const exact = points.length ? { from: points[0].start, to: points[0].end } : range
-  return (
-    <Panel
-      id={'p-live-' + metric}
-      title={
-        <a class="plain" href={exploreLink({ metric })}>
-          {title}
-        </a>
-      }
-      span={3}
-      of={[asked]}
-      footer={coverageNote(answer)}
-      controls={
-        <>
-          <a class="plain b" href={ordersLink({ metric, ...exact })} title={`In the past ${minutes} minutes`}>
-            {text}
-          </a>
-          <AlertMe metric={metric} compact />
-        </>
-      }
-    >
-      <RecentChart {...props} label={`${title}, on its normal range`} />
-    </Panel>
   )
 }

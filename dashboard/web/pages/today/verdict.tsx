@@ -1,24 +1,29 @@
-// The answer to "Are we selling normally?": a state, a sentence, its evidence and three facts.
+// The answer to "Are we selling normally?": a state and one sentence. The evidence is behind a click.
 import type { ComponentChildren } from 'preact'
+import { useState } from 'preact/hooks'
 import type * as api from 'weir/api'
 import { query } from '../../api.js'
 import * as f from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Icon, Severity } from '../../icons.js'
-import { AsOf } from '../../parts.js'
+import { facts } from '../../range.js'
 import { prose, plural } from '../../say.js'
-import { to as pathOf } from '../../router.js'
-import { openCases, openedAt } from '../../store.js'
-import { exploreLink, ordersLink } from '../../links.js'
+import { openedAt } from '../../store.js'
+import { ordersLink } from '../../links.js'
 import { hasRole } from '../../session.js'
 import { incidentLink, isOfConnection, totalLoss } from '../../ui/items.js'
-import { Unpaid } from '../../ui/caveats.js'
 import { SALES, isUnpaid, shown } from '../../ui/figures.js'
-import { coverageNote, shop } from '../../shop.js'
-import { DayChart } from './charts.js'
-import { endedBefore } from './earlier.js'
-import { type Day, HOUR, SUCCESS, type Totals, earlierWord, iso, ordersOf, reportLink, soFar } from './figures.js'
-import { timeOn, useEarlier, useMetric, usualDaysBack, weekdayOf } from './figures.js'
+import { WallButton, isWall } from '../../ui/wall.js'
+import { shop } from '../../shop.js'
+import { endedBefore } from './resolved.js'
+import { type Day, HOUR, MANY_TIMES, SUCCESS, type Totals, isNamed, iso, weekdayOf } from './figures.js'
+import { isBeyondChance, reasonForFailures } from './reasons.js'
+import { usePayments } from './recent.js'
+
+/** Fewer recent failures may be one customer's. */
+const MIN_FAILURES = 5
+/** Early in the day, a small shop's figures are too uneven to judge. */
+const MIN_ORDERS = 20
 
 interface Words {
   tone: 'good' | 'bad' | 'warn' | 'muted'
@@ -26,33 +31,24 @@ interface Words {
   state: string
   headline: string
   text: ComponentChildren
+  /** The incident that the sentence is about. */
+  incident?: api.Incident
 }
 
-/** Names the day's figures that are below their range without an incident, and the likely reason. */
-function Low({ figures }: { figures: Totals[string][] }) {
-  const cases: api.CaseSummary[] = (figures.some(one => one.metric === SUCCESS) && openCases.value?.cases) || []
-  const attack = cases.find(c => c.typologies.includes('card_testing'))
-  const named = figures.map(one => `${one.title.toLowerCase()} (${one.text}, normally ${one.usual})`)
-  return (
-    <>
-      Low so far today: {named.join(', ')}.{' '}
-      {attack ? (
-        <>
-          Declines from{' '}
-          <a class="link" href={pathOf('cases', attack.id)}>
-            card testing
-          </a>{' '}
-          may be the reason.
-        </>
-      ) : (
-        'No part of the shop stands out, so this may be chance.'
-      )}
-    </>
-  )
+const REASONS = {
+  chance: ', which may be chance',
+  card_testing: ', because of card testing',
+  incident: ', because of today’s incident',
+  unknown: '',
+  unchecked: '',
 }
+
+const withError = (sentence: string, code?: string) => (isNamed(code) ? `${sentence}, mainly with ${code}` : sentence)
+
+const headlineOf = (i: api.Incident) => withError(i.title, i.kind === 'failing' ? i.errors?.[0]?.decline_code : '')
 
 /** Puts today's state into words. */
-function judge(list: api.IncidentList | null, day: Day, earlier: api.Incident[], totals: Totals): Words {
+function judge({ list, day, resolved, totals }: Props, recent: ReturnType<typeof usePayments>): Words {
   const unsure = { tone: 'warn', icon: 'off', headline: 'We can’t tell right now' } as const
   const operations = (
     <a class="link" href="/operations">
@@ -68,26 +64,19 @@ function judge(list: api.IncidentList | null, day: Day, earlier: api.Incident[],
   const problem = list.incidents.find(isOfConnection)
   if (problem) {
     const worst = list.incidents.find(i => !isOfConnection(i) && i.kind !== 'silent') ?? problem
-    const text = (
-      <>
-        {worst === problem ? '' : `${prose(worst.summary)} `}A connection has a problem, so weir’s figures may be
-        incomplete.{' '}
-        <a class="link" href={incidentLink(worst)} data-stay>
-          See what’s wrong
-        </a>
-      </>
-    )
+    const summary = worst === problem ? '' : prose(worst.summary) + ' '
+    const text = summary + 'A connection has a problem, so weir’s figures may be incomplete.'
     const tone = worst === problem ? 'warn' : 'bad'
-    return { tone, icon: 'warn', state: 'Needs attention', headline: worst.title, text }
+    return { tone, icon: 'warn', state: 'Needs attention', headline: headlineOf(worst), text, incident: worst }
+  }
+  if (shop.value.imports_only && !list.incidents.length) {
+    const text = 'All orders are from imports. Once your shop is connected, weir says whether it is selling normally.'
+    return { tone: 'muted', icon: 'plug', state: 'No current data', headline: 'No live orders yet', text }
   }
   if (list.state === 'no_data' || day.past) {
-    const text = (
-      <>
-        {day.past ? `The data ends at ${f.clock(day.now)}.` : 'No events are arriving.'} Either the shop is down, or it
-        can’t reach weir. See {operations}.
-      </>
-    )
-    return { ...unsure, state: 'No data', text }
+    const text = <>Either the shop is down, or it can’t reach weir. See {operations}.</>
+    const headline = day.past ? `No events have arrived since ${f.clock(day.now)}` : 'No events are arriving'
+    return { ...unsure, state: 'No data', headline, text }
   }
   const { actual = 0, normal = null } = list.total ?? {}
   const to = list.checked_at ? Date.parse(list.checked_at) : day.now
@@ -107,13 +96,32 @@ function judge(list: api.IncidentList | null, day: Day, earlier: api.Incident[],
     const text = (
       <>
         {prose(worst.summary)} {hour}
-        <a class="link" href={incidentLink(worst)} data-stay>
-          See what’s wrong
-        </a>
       </>
     )
     const state = list.incidents.every(i => i.kind === 'limit') ? 'Needs attention' : 'Below normal'
-    return { tone: 'bad', state, headline: worst.title, text }
+    return { tone: 'bad', state, headline: headlineOf(worst), text, incident: worst }
+  }
+  // An incident needs more evidence than this, and card testing opens none. Neither makes the failures good news.
+  const { payments } = list
+  const failing = { tone: 'warn', icon: 'warn', state: 'Needs attention' } as const
+  const tested = payments?.card_testing
+    ? ` Card testing accounts for ${plural(payments.card_testing, 'decline')} today.`
+    : ''
+  if (recent.count - recent.succeeded >= Math.max(MIN_FAILURES, recent.succeeded + 1)) {
+    const latest = `the latest ${plural(recent.count, 'payment')}`
+    const text = `${f.number(recent.succeeded)} of ${latest} succeeded.${tested}`
+    return { ...failing, headline: withError('Most payments are failing', recent.error), text }
+  }
+  const today = resolved.filter(i => !endedBefore(day, i) && !isOfConnection(i))
+  const reason = reasonForFailures(payments, today)
+  if (payments && reason === 'unknown') {
+    const usual = `Normally ${f.percentText(payments.normal_share, 0)} do.`
+    const text = `${f.number(payments.failed)} of ${plural(payments.of, 'payment')} failed. ${usual}${tested}`
+    return {
+      ...failing,
+      headline: withError('Unusually many payments failed today', payments.error?.decline_code),
+      text,
+    }
   }
   if (list.state === 'learning') {
     const text = (
@@ -122,10 +130,6 @@ function judge(list: api.IncidentList | null, day: Day, earlier: api.Incident[],
       </>
     )
     return { tone: 'muted', icon: 'clock', state: 'Learning', headline: 'Too early to say what’s normal', text }
-  }
-  if (shop.value.imports_only) {
-    const text = 'All orders are from imports. Once your shop is connected, weir says whether it is selling normally.'
-    return { tone: 'muted', icon: 'plug', state: 'No current data', headline: 'No live orders yet', text }
   }
   if (low) {
     const chance = list.state === 'below_normal' ? '' : ', and about one hour in ten is low by chance'
@@ -137,15 +141,34 @@ function judge(list: api.IncidentList | null, day: Day, earlier: api.Incident[],
     return { tone: 'warn', icon: 'dn', state: 'Below normal', headline: `Orders are ${off}% below normal`, text }
   }
   const lows = Object.values(totals).filter(one => one.isLow)
+  const why = (one: Totals[string]) =>
+    one.metric === SUCCESS
+      ? REASONS[reason]
+      : isBeyondChance(one.value!, one.normal!) || today.length
+        ? ''
+        : REASONS.chance
+  const named = lows.map(one => `${one.title.toLowerCase()} (${one.text}, normally ${one.usual})${why(one)}`)
   const text = (
     <>
       {hour}
-      {lows.length ? <Low figures={lows} /> : 'No country, payment method, category or carrier has a problem.'}
+      {lows.length
+        ? `Low so far today: ${named.join('; ')}.`
+        : 'No country, payment method, category or carrier has a problem.'}
     </>
   )
-  if (off && actual > normal!.high)
-    return { tone: 'good', icon: 'up', state: 'Above normal', headline: `Orders are ${off}% above normal`, text }
-  const ended = Math.max(...earlier.filter(i => !isOfConnection(i)).map(i => Date.parse(i.ended_at!)))
+  const far = lows.find(
+    one => [shown(SALES), 'revenue'].includes(one.metric) && isBeyondChance(one.value!, one.normal!),
+  )
+  if (far && !today.length && (totals.orders.normal?.mid ?? 0) >= MIN_ORDERS) {
+    const headline = `So far, today is far below normal in ${far.title.toLowerCase()}`
+    return { tone: 'warn', icon: 'dn', state: 'Below normal', headline, text }
+  }
+  if (off && actual > normal!.high) {
+    const times = actual / normal!.mid
+    const headline = `Orders are ${times >= MANY_TIMES ? f.number(times) + ' times' : off + '% above'} normal`
+    return { tone: 'good', icon: 'up', state: 'Above normal', headline, text }
+  }
+  const ended = Math.max(...today.filter(i => !i.decision).map(i => Date.parse(i.ended_at!)))
   const headline =
     ended >= day.start
       ? `Back to normal since ${f.clock(ended)}`
@@ -192,28 +215,6 @@ function OnlyHistory({ day }: { day: Day }) {
   )
 }
 
-function Fact({ name, href, bad, children }: { name: string; href: string; bad?: boolean; children: string }) {
-  return (
-    <div>
-      <dt>{name}</dt>
-      <dd class={bad ? 'bad' : undefined}>
-        <a class="plain" href={href}>
-          {children}
-        </a>
-      </dd>
-    </div>
-  )
-}
-
-function UnpaidOrders({ day }: { day: Day }) {
-  const params = { window: 'all', ...soFar(day) }
-  const orders = useMetric('unpaid_orders', params).value
-  const { value, text, answer } = useMetric(orders ? 'unpaid_value' : null, params)
-  const note = coverageNote(answer)
-  const amount = value ? text + (note && ` (${note})`) : ''
-  return <Unpaid orders={orders} value={amount} href={ordersOf('unpaid_orders', soFar(day))} />
-}
-
 interface Props {
   day: Day
   /** It is null if the incidents couldn't be loaded. */
@@ -225,95 +226,69 @@ interface Props {
   trouble?: string
 }
 
-export function Verdict({ day, list, resolved, totals, trouble }: Props) {
+export function Verdict(props: Props) {
+  const { day, list, resolved, totals, trouble } = props
+  const [isOpen, setOpen] = useState(false)
+  // Failures during an incident that has ended are no news.
+  const recent = usePayments(
+    Math.max(0, ...resolved.filter(i => i.kind === 'failing').map(i => Date.parse(i.ended_at!))),
+  )
   const earlier = resolved.filter(i => !i.decision)
   const cost = totalLoss(earlier)
   const metric = shown(SALES)
-  const range = soFar(day)
-  const { [metric]: money, orders } = totals
-  const { title, text: total } = money
-  const daysBack = usualDaysBack(day)
-  const before = useEarlier(metric, day, daysBack)
-  const note = money.asked.error
-    ? 'couldn’t refresh. Retrying automatically.'
-    : money.answer?.meta.partial
-      ? 'weir is still loading the latest orders.'
-      : coverageNote(money.answer)
+  const { title, text: total, answer } = totals[metric]
   const date = f.day(day.start, true)
+  const isOver = Date.now() >= day.end && day.past
   const loading = list?.state === 'behind' && list.meta.lag_records > 0
   const ofShop: Words =
-    Date.now() >= day.end && day.past && !loading && !list?.incidents.some(isOfConnection)
-      ? {
+    !isOver || loading || list?.incidents.some(isOfConnection)
+      ? judge(props, recent)
+      : {
           tone: list?.state === 'no_data' ? 'warn' : 'muted',
           icon: 'clock',
           state: 'No current data',
-          headline: isUnpaid(money.answer)
-            ? `No order of ${date} is known to be paid`
-            : `${title} ${metric === SALES ? 'were' : 'was'} ${total} on ${date}`,
-          text: <OnlyHistory day={day} />,
+          headline:
+            facts.value?.partial || !answer
+              ? 'weir is still loading the latest orders'
+              : isUnpaid(answer)
+                ? `No order of ${date} is known to be paid`
+                : `${title} ${metric === SALES ? 'were' : 'was'} ${total} on ${date}`,
+          text: facts.value?.partial ? 'This page may still move on to a later day.' : <OnlyHistory day={day} />,
         }
-      : judge(list, day, earlier, totals)
   const words = despite(trouble, ofShop)
-  const incidents = list?.incidents ?? []
-  const lost = totalLoss(incidents)
-  const since = Math.min(...incidents.map(i => Date.parse(i.since)))
-  const when = day.past ? '' : ' today'
-  const change = money.value != null && before.value ? (money.value - before.value) / Math.abs(before.value) : null
+  const when = day.past ? 'that day' : earlier.some(i => endedBefore(day, i)) ? 'in the past 24 hours' : 'earlier today'
   return (
-    <section class="panel today-verdict" aria-labelledby="verdict">
-      <AsOf of={[money.asked, orders.asked, before.asked]} />
-      <div>
-        <span class={'today-state ' + words.tone}>
-          {words.icon ? <Icon name={words.icon} /> : <Severity of="critical" bare />}
-          {words.state}
-        </span>
-        <h1 id="verdict">{words.headline}</h1>
-        <p>{words.text}</p>
-        {earlier.length > 0 && incidents.length === 0 && (
-          <p>
-            <a class="link" href="#earlier">
-              {plural(earlier.length, 'incident')}{' '}
-              {day.past
-                ? 'that day'
-                : earlier.some(i => endedBefore(day, i))
-                  ? 'in the past 24 hours'
-                  : 'earlier today'}
-            </a>
-            {cost && ` cost about ${cost}`}.
-          </p>
-        )}
-        <dl class="today-facts">
-          <Fact name={title + when} href={metric === SALES ? reportLink(day) : ordersOf(metric, range)}>
-            {total}
-          </Fact>
-          {lost ? (
-            <Fact name="Lost so far, about" href="#wrong" bad>
-              {lost}
-            </Fact>
-          ) : (
-            <Fact name={'Orders' + when} href={ordersLink({ metric: 'orders', ...range })}>
-              {f.number(orders.value)}
-            </Fact>
-          )}
-          {incidents.length > 0 ? (
-            <Fact name={incidents.length > 1 ? `${incidents.length} problems since` : 'Since'} href="#wrong">
-              {timeOn(day, since)}
-            </Fact>
-          ) : (
-            change != null && (
-              <Fact
-                name={`${title} vs ${earlierWord(day, daysBack).replace(/^./, first => first.toLowerCase())}`}
-                href={`${exploreLink({ metric, from: day.start, to: day.end })}&compare=${daysBack === 7 ? 'week' : 'previous'}`}
-              >
-                {`${change < 0 ? '−' : '+'}${f.percent(Math.abs(change))}%`}
-              </Fact>
-            )
-          )}
-        </dl>
-        <UnpaidOrders day={day} />
-        {note && <p class="sm">{`${title}: ${note}`}</p>}
-      </div>
-      <DayChart day={day} incident={incidents.find(i => i.lost)} />
+    <section class="today-verdict" aria-labelledby="verdict">
+      <span class={'today-state ' + words.tone} role="status">
+        {words.icon ? <Icon name={words.icon} /> : <Severity of="critical" bare />}
+        {words.state}
+      </span>
+      <h1 id="verdict">{words.headline}</h1>
+      {!isWall() && (
+        <>
+          <div class="row">
+            {words.incident && (
+              <a class="btn s" href={incidentLink(words.incident)} data-stay>
+                See what’s wrong
+              </a>
+            )}
+            <button class="btn s ghost" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
+              Details
+              <Icon name="down" size="12" />
+            </button>
+            <WallButton />
+          </div>
+          <div class="today-details" hidden={!isOpen}>
+            <p>{words.text}</p>
+            {earlier.length > 0 && !list?.incidents.length && (
+              <p>
+                <a class="link" href="#earlier">{`${plural(earlier.length, 'incident')} ${when}`}</a>
+                {cost && ` cost about ${cost}`}.
+              </p>
+            )}
+          </div>
+        </>
+      )}
     </section>
   )
 }
