@@ -71,6 +71,10 @@ func TestBrowserRunsABacktest(t *testing.T) {
 	p.until("the rule", heading, "Velocity")
 	run := `[...document.querySelectorAll('[aria-labelledby=p-back] .btn')].find(e => e.textContent.startsWith(%q))`
 	p.until("the button", `String(!!`+strings.Replace(run, "%q", "'Run'", 1)+`)`, "true")
+	p.eval(`(e => { e.value = '24'; e.dispatchEvent(new Event('change', { bubbles: true })) })(
+		document.querySelector('[aria-labelledby=p-back] select'))`)
+	p.until("the other period", texts("[aria-labelledby=p-back] .body p"),
+		"Replays past events, and compares this rule with the current ones.")
 	p.eval(strings.Replace(run, "%q", "'Run'", 1) + `.click()`)
 	p.until("how far it has come", `document.querySelector('[role=progressbar]')?.ariaValueNow`, "25")
 	p.until("it in the address", `new URLSearchParams(location.search).get('backtest')`, "b1")

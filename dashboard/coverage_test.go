@@ -32,10 +32,10 @@ func TestBrowserShowsBlindRulesAndSilentProviders(t *testing.T) {
 	p := startBrowser(t).asAna(1280, 900)
 	p.visit(s.url + "/rules")
 	p.until("the shares", `[...document.querySelectorAll('.sees')].map(e => e.textContent).sort().join()`, "25%,Blind")
-	p.click(`.place-tabs a[href="/coverage"]`)
 	p.until("the silent provider",
 		`document.querySelector('[role=alert]').textContent.replace(/since .*\. /, 'since then. ')`,
 		"WooCommerce has sent nothing since then. Enable it.")
+	p.click(`.strip button`)
 	p.until("the fix", `document.querySelector('.coverage-list li:last-child').innerText.replace(/\s+/g, ' ')`,
 		"client.device_id field, needed by 2 rules (1 blind) Send it. velocity quiet")
 	p.until("the kinds of fraud", `document.querySelector('.coverage-fraud').innerText.replace(/\s+/g, ' ')`,

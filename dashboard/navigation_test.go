@@ -1,21 +1,35 @@
 package dashboard_test
 
 import (
+	"bytes"
 	"os"
 	"regexp"
 	"testing"
 )
 
-// An entry in pages.js is all that a page needs to get a tab and a window title.
-func TestNavigationOpensEveryPage(t *testing.T) {
+// readTabs returns the tabs in pages.js, each with its place at index 1 and its title at index 2.
+func readTabs(t *testing.T) [][]string {
+	t.Helper()
 	list, err := os.ReadFile("web/app/pages.js")
 	if err != nil {
 		t.Fatal(err)
 	}
 	tabs := regexp.MustCompile(`place: '(\w+)', title: '([\w ]+)'`).FindAllStringSubmatch(string(list), -1)
-	if len(tabs) < 20 {
-		t.Fatalf("found %d tabs in pages.js, want at least 20", len(tabs))
+	if all := bytes.Count(list, []byte("place:")); len(tabs) < 20 || len(tabs) != all {
+		t.Fatalf("found the titles of %d of the %d tabs in pages.js, want all, and at least 20", len(tabs), all)
 	}
+	return tabs
+}
+
+func TestThereAreAtMost24Pages(t *testing.T) {
+	if n := len(readTabs(t)); n > 24 {
+		t.Errorf("pages.js has %d tabs, want at most 24: extend a page instead of adding one", n)
+	}
+}
+
+// An entry in pages.js is all that a page needs to get a tab and a window title.
+func TestNavigationOpensEveryPage(t *testing.T) {
+	tabs := readTabs(t)
 	s := openDesk().serve(t, "127.0.0.1:0")
 	p := startBrowser(t).open(s.url+"/", 360, 780)
 	p.until("the places", texts(".rail a"), "Home; Inbox; Orders; Analytics; Fraud; Settings")

@@ -39,8 +39,7 @@ func TestBrowserEditsARule(t *testing.T) {
 	s := d.serve(t, "127.0.0.1:0", serving(b))
 	p := startBrowser(t).asAna(1280, 900)
 	p.visit(s.url + "/rules")
-	p.until("the rules", `[...document.querySelectorAll('tbody tr')].map(e => [...e.querySelectorAll('td')].slice(0, 5).map(c => c.innerText).join(' ')).join('; ')`,
-		"Velocity v2 Shadow High 3 3; Quiet v1 Live Low 0 0")
+	p.until("the rules", texts("tbody .name, tbody .by-hour span.sp"), "Velocity Shadow; 3; Quiet ")
 	p.mustFit()
 	p.mustBeNamed()
 	p.click("tbody a")
@@ -154,17 +153,17 @@ func TestBrowserShowsARulesAlertsByHour(t *testing.T) {
 	s := d.serve(t, "127.0.0.1:0", serving(b))
 	p := startBrowser(t).asAna(1280, 900)
 	p.visit(s.url + "/rules")
-	p.until("the numbers", `[...document.querySelectorAll('tbody tr')].map(e => [...e.querySelectorAll('td.r')].slice(0, 2).map(c => c.textContent).join(' ')).join('; ')`, "2 8; 0 0")
+	p.until("the numbers", texts("tbody .by-hour span.sp"), "8")
 	p.until("the line", `document.querySelector('tbody .by-hour path').getAttribute('d').split(/[ML]/).slice(1).map(xy => Math.round((28 - xy.split(' ')[1]) / 24 * 4)).join()`,
 		strings.Join(strings.Fields(strings.Trim(fmt.Sprint(want), "[]")), ","))
 	from := d.now.Add(-6 * time.Hour)
-	p.until("its words", `[...document.querySelectorAll('tbody .by-hour')].map(e => e.textContent.trim()).join('; ')`,
-		fmt.Sprintf("Peak: 4 matches per hour, %s to %s; no matches", from.Format("15:04"), from.Add(time.Hour).Format("15:04")))
+	p.until("its words", texts("tbody .by-hour .sr"),
+		fmt.Sprintf("Peak: 4 matches per hour, %s to %s", from.Format("15:04"), from.Add(time.Hour).Format("15:04")))
 	p.mustFit()
 	p.mustBeNamed()
 	narrow := p.browser.open(s.url+"/rules", 360, 780)
 	narrow.until("a row without scrolling", `[...document.querySelectorAll('.rules tbody tr:first-child td')].filter(c => c.checkVisibility()).map(c => c.innerText.trim().split(/\s*\n\s*/).join(' ')).join('; ')`,
-		fmt.Sprintf("Velocity v2 Shadow; 8; Peak: 4 matches per hour, %s to %s", from.Format("15:04"),
+		fmt.Sprintf("Velocity Shadow; ; 8 Peak: 4 matches per hour, %s to %s", from.Format("15:04"),
 			from.Add(time.Hour).Format("15:04")))
 	narrow.until("all of it to be seen", `(t => String(t.scrollWidth <= t.clientWidth && t.querySelector('td.name').offsetWidth > 150))(document.querySelector('.rules').parentElement)`, "true")
 }

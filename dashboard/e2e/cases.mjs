@@ -58,6 +58,27 @@ export function cases(at) {
     await close(page)
   })
 
+  test('the keys work in the whole Inbox, and only on cases that it shows', async () => {
+    const { browser, shop } = at()
+    await openCases(shop)
+    const ids = (await shop.get('/v1/cases?status=open&sort=severity')).cases.map(c => c.id)
+    const page = await open(browser, shop.url + '/inbox', { author: 'ana' })
+    await shows(page, 'the cases', ROWS, ids.join())
+    await page.keyboard.press('j')
+    await shows(page, 'the second', `document.querySelector('.cases-row[aria-current] a')?.id`, 'case-' + ids[1])
+    await page.keyboard.press('x')
+    await shows(page, 'the selection', text('.cases-bulk b'), '1 case')
+    await page.click('.inbox-kinds a:has-text("Incidents")')
+    await shows(page, 'the cases', ROWS + ` + document.querySelectorAll('.case-actions').length`, '0')
+    await page.keyboard.press('b')
+    await page.keyboard.press('/') // a dialog would swallow it
+    await shows(page, 'the focus', 'document.activeElement.ariaLabel + location.search', 'Search cases?show=cases')
+    const ages = await page.evaluate(`import('/format.js').then(f =>
+      [8, 105, 105 * 60, 47 * 3600].map(s => f.ago(new Date(0).toISOString(), s * 1000)).join())`)
+    assert.equal(ages, '8 s,1 min,1 h,1 d')
+    await close(page)
+  })
+
   test('a rule’s stuck orders are in the Inbox, listed, closed together, and reopened by the undo', async () => {
     const { browser, shop } = at()
     const charge = JSON.parse(shop.before.findLast(line => /"payment.captured".*"card"/.test(line)))
@@ -70,6 +91,8 @@ export function cases(at) {
     const row = page.locator('.item', { hasText: `${found.title}: ${found.orders} order` })
     await row.locator('a.btn').click()
     await shows(page, 'its orders', `document.querySelectorAll('.alert-table tbody tr').length`, found.alerts)
+    const csv = await (await fetch(await page.evaluate(`document.querySelector('.item [download]').href`))).text()
+    assert.equal(csv.split('\n').filter(line => line.includes(found.rule)).length, found.alerts)
     await page.goBack()
     await row.locator('button').click()
     await page.keyboard.press('Enter')

@@ -81,8 +81,7 @@ export function demo(at) {
     await page.goto(url + '/connect')
     await shows(page, 'the providers', text('.connect-providers'), /my-shop.*WooCommerce.*Shopify.*Stripe/)
     await page.goto(url + '/inbox')
-    await shows(page, 'the card tester', text('[aria-label="Open cases"]'),
-      /IP address 198\.51\.100\.\d+ · Customer c-\d+/)
+    await shows(page, 'the card tester', text('.cases-scroll'), /198\.51\.100\.\d+c-\d+/)
     await page.goto(url + '/?wall=1')
     await shows(page, 'the wall', text('.wall .head'), /Demo data.*Live/)
     await shows(page, 'the outage on the wall', text('.today-caption h2'), 'Payment success rate: Card')

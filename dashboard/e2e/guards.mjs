@@ -64,7 +64,7 @@ export function guards(at) {
   })
 
   test('Connect asks to check an amount that may be in cents', async () => {
-    const { page } = await visit('/connect')
+    const { page } = await visit('/connect/kafka')
     await page.click('text=Paste or upload')
     const record = { order_id: 'o1', time: '2026-03-02T10:00:00Z', kunde: { id: 'k7' }, total: 1999, currency: 'EUR' }
     await page.fill('textarea', JSON.stringify(record))

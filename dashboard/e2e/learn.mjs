@@ -39,7 +39,7 @@ export function learn(at) {
   test('labels become a ledger, a report, suggested rules and a model', async t => {
     const { shop, orders, chargebacks } = await labelledShop()
     t.after(() => shop.close())
-    const page = await open(at().browser, shop.url + '/ledger', { author: 'ana' })
+    const page = await open(at().browser, shop.url + '/rules', { author: 'ana' })
     const labelled = orders.filter(o => o.isFraud && !o.isDisputed)
 
     await t.test('a file of labels is checked, and then added', async () => {
@@ -68,7 +68,7 @@ export function learn(at) {
       const stopped = worth(frauds.filter(o => o.isCancelled)), through = worth(frauds.filter(o => !o.isCancelled))
       await until('the labels are in the ledger', async () =>
         (await shop.get('/v1/ledger')).orders.fraud === frauds.length, 180_000)
-      await page.goto(shop.url + '/ledger')
+      await page.goto(shop.url + '/rules')
       await shows(page, 'all rules', `${figures('.ledger')}.split('; ').slice(0, 2).join('; ')`,
         `${stopped}; ${through}`)
       await check(page, 'the ledger')
@@ -78,7 +78,7 @@ export function learn(at) {
           goodShare({ good_share: { value: 1 } }, { orders: { total: 2126, pending }, notes: [{ kind: 'young' }] }))
       })
       assert.deepEqual(shares, ['', '100%'], 'no share of good orders while most are too young')
-      await page.click('.ledger a:text-is("Large order")')
+      await page.click('.rules a:text-is("Large order")')
       const flagged = worth(frauds.filter(o => o.isLarge && !o.isCancelled))
       await shows(page, 'one rule', `${figures('.ledger')}.split('; ').slice(0, 2).join('; ')`,
         `${stopped}; ${flagged}`)
@@ -128,7 +128,8 @@ export function learn(at) {
 
     await t.test('suggested rules start in shadow', async () => {
       await page.goto(shop.url + '/rules')
-      await page.click('text=Suggest rules')
+      await page.click('text=Suggestions and models')
+      await page.click('button:text-is("Suggest rules")')
       await shows(page, 'the verdict', text('.learn-verdict'), 'These rules held on a later period')
       const [{ suggestions: { rules: [first] } }] = (await shop.get('/v1/learning')).jobs
       await shows(page, 'the fraud caught', `document.querySelector('.accuracy td.r').firstChild.data`,
@@ -186,10 +187,9 @@ export function learn(at) {
       const buttons = `[...document.querySelectorAll('main .btn')].map(e => e.textContent.trim())
         .filter(word => /Suggest|Train|Upload|Start|Download/.test(word)).join()`
       for (const [role, path, drawn, want] of [
-        ['viewer', '/ledger', '.ledger .kpis', ''],
+        ['viewer', '/rules', '.ledger .kpis', 'Suggestions and models'],
         ['viewer', '/learn', '#p-models', ''],
-        ['analyst', '/rules', '.rules', 'Suggest rules,Train a model'],
-        ['analyst', '/ledger', '.ledger .kpis', 'Upload outcomes'],
+        ['analyst', '/rules', '.ledger .kpis', 'Suggestions and models,Upload outcomes'],
         ['analyst', '/learn', '.learn-inputs', 'Upload outcomes,Download rules file'],
       ]) {
         await page.route('**/v1/session',

@@ -39,7 +39,7 @@ export function live(at) {
 
   test('the address holds the state: a link opens the same page', async () => {
     const { browser, shop } = at(), { cases } = await shop.get('/v1/cases?status=open&severity=medium')
-    const path = `/cases?sort=newest&severity=medium&case=${cases.at(-1).id}`
+    const path = `/inbox?show=cases&sort=newest&severity=medium&case=${cases.at(-1).id}`
     const page = await open(browser, shop.url + path, { author: 'ana' })
     await drawn(page)
     await shows(page, 'the chosen case', `document.querySelector('.cases-row[aria-current] a')?.id`,

@@ -62,7 +62,7 @@ const RIGHT = {
     await shows(page, 'the blind rules', `document.querySelectorAll('.sees .pill.bad').length`, coverage.rules.filter(r => r.status === 'blind').length)
   },
   async coverage(page) {
-    await shows(page, 'the sample', text('[aria-labelledby=p-coverage] .body > p'), /^Checked against [\d,]+ orders/)
+    await shows(page, 'the sample', text('dialog .body > p'), /^Checked against [\d,]+ orders/)
   },
   async rule(page, shop) {
     const { rule } = await shop.get('/v1/rules/' + await page.evaluate(`location.pathname.split('/')[2]`))
@@ -91,7 +91,7 @@ export function look(at) {
         await (QUICK ? follow(page, path) : page.goto(shop.url + path))
         await drawn(page)
         await shows(page, 'the freshness chip', chip, OLD_DATA)
-        if (!['operations', 'connect'].includes(name))
+        if (!['operations', 'connect', 'kafka'].includes(name))
           assert.doesNotMatch(await page.innerText('body'), /partition|records behind|\/\d+@\d/i)
         await RIGHT[name]?.(page, shop)
         assert.deepEqual(await accessible(page, name), [], 'axe')

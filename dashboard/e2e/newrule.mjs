@@ -5,7 +5,7 @@ import { accessible, close, fits, open, shows, text } from './browser.mjs'
 import { until } from './shop.mjs'
 
 const yaml = `document.querySelector('textarea')?.value`
-const status = text('[aria-labelledby=p-preview] .pill')
+const status = text('[aria-labelledby=p-back] .pill')
 const chosen = `document.querySelector('.curve :checked')?.ariaLabel`
 
 export function newRule(at) {
@@ -26,6 +26,7 @@ export function newRule(at) {
     await shows(page, 'the case’s orders', text('.preview-case'), /^It matches [1-9]\d* of the case’s \d+ orders/)
     await shows(page, 'what it adds', text('.preview-adds'),
       /^It adds (nothing to|[1-9]\d* orders? .* to the cases of) your live rules/)
+    assert.doesNotMatch(await page.evaluate(text('.preview-adds.caught')) ?? '', /nothing|none of them/, 'it is green')
     assert.deepEqual(await accessible(page, 'New rule'), [], 'axe')
 
     const lower = Number(/\) >= (\d+)/.exec(draft.yaml)[1]) - 1

@@ -61,7 +61,7 @@ export function orders(at) {
 
   test('saved views list their orders, and an amount narrows them', async () => {
     const page = await visit('/orders?range=1h')
-    const views = { Held: 'state=outstanding&risk_status=held', 'To review': 'state=outstanding&risk_status=review',
+    const views = { 'Held or to review': 'state=outstanding&risk_status=held&risk_status=review',
       Disputed: 'state=disputed', 'Not shipped': 'state=unshipped' }
     for (const [tab, params] of Object.entries(views)) {
       await page.click(`.place-tabs a:text-is("${tab}")`)

@@ -34,22 +34,30 @@ export function places(at) {
     for (const [path, tab, now = path] of [
       ['/' + filters, 'Analytics > Overview', '/overview' + filters],
       ['/funnel' + filters, 'Analytics > Overview', '/overview' + filters],
-      ['/fraud?tab=closed&severity=high', 'Inbox > Cases', '/cases?tab=closed&severity=high'],
+      ['/fraud?tab=closed&severity=high', 'Inbox', '/inbox?show=cases&tab=closed&severity=high'],
       ['/fraud?rule=card_testing_ip&shadow=include', 'Fraud > Rules'],
-      ['/cases?tab=operations', 'Inbox > Stuck orders', '/stuck?tab=operations'],
-      ['/rules?from=2026-03-02&to=2026-03-03', 'Fraud > Results', '/ledger?from=2026-03-02&to=2026-03-03'],
+      ['/cases?tab=operations', 'Inbox', '/inbox?show=stuck&tab=operations'],
+      ['/cases?sort=newest', 'Inbox', '/inbox?show=cases&sort=newest'],
+      ['/stuck?rule=duplicate_charge', 'Inbox', '/inbox?show=stuck&rule=duplicate_charge'],
+      ['/incidents', 'Inbox', '/inbox?show=incidents'],
+      ['/rules?from=2026-03-02&to=2026-03-03', 'Fraud > Rules'],
+      ['/ledger?from=2026-03-02&to=2026-03-03', 'Fraud > Rules', '/rules?from=2026-03-02&to=2026-03-03'],
+      ['/coverage', 'Fraud > Rules', '/rules?coverage=1'],
+      ['/learn?upload=1', 'Fraud > Rules'],
+      ['/query-api', 'Settings > Team'],
+      ['/orders?state=outstanding&risk_status=held', 'Orders > All orders'],
       ['/customers', 'Analytics > Customers', '/reports/customers'],
       ['/entities', 'Orders > All orders', '/orders'],
       ['/entities/' + alert.entity.replace(':', '/'), 'Orders > All orders'],
       ['/operations?group=entities', 'Settings > System health'],
-      [`/fraud/${alert.id}?sort=risk`, 'Inbox > Cases'],
+      [`/fraud/${alert.id}?sort=risk`, 'Inbox'],
     ]) {
       await page.goto(shop.url + path)
       await shows(page, 'the place of ' + path, TAB, tab)
       assert.equal(await page.evaluate(ADDRESS), now)
     }
     await shows(page, 'the match that a notification links to', text('h1'), alert.title)
-    for (const [key, path] of Object.entries({ o: '/overview', f: '/cases', n: '/overview', r: '/rules',
+    for (const [key, path] of Object.entries({ o: '/overview', f: '/inbox', n: '/overview', r: '/rules',
       p: '/operations', d: '/orders', i: '/inbox', t: '/' })) {
       await page.evaluate(
         key => ['g', key].map(key => document.dispatchEvent(new KeyboardEvent('keydown', { key }))), key)
@@ -74,7 +82,7 @@ export function places(at) {
   test('the Inbox lists what its badge counts, and an open incident shows on every page', async () => {
     const { browser, shop } = at(), page = await open(browser, null, { width: 360, height: 780 })
     const { cases, total } = await until('the cases are joined', async () => {
-      const list = await shop.get('/v1/cases?status=open&sort=severity&limit=5')
+      const list = await shop.get('/v1/cases?status=open&sort=severity')
       return [!list.meta.partial, list]
     })
     const others = total + (await shop.get('/v1/findings')).findings.length
@@ -90,7 +98,8 @@ export function places(at) {
     await page.click('.rail a[title=Inbox]')
     await shows(page, 'the heading', text('h1'), `${others + 3} things need you`)
     await shows(page, 'the incident', text('[aria-label="Open incidents"] .item'), /<b>France<\/b>.*about €4,070/)
-    await shows(page, 'the cases', titles('Open cases'), cases.map(c => c.sentence).join('; '))
+    await shows(page, 'the cases', `[...document.querySelectorAll('.cases-what a')].map(a => a.textContent).join('; ')`,
+      cases.map(c => c.sentence).join('; '))
     await shows(page, 'the suggestions', titles('Suggestions'),
       '33 events couldn’t be processed; Raise its limit: Velocity')
     await fits(page, 'the Inbox')
@@ -127,7 +136,7 @@ export function places(at) {
     await drawn(page)
     assert.deepEqual(await accessible(page, 'Home'), [])
     await page.click('text=Past incidents')
-    await shows(page, 'the place', TAB, 'Inbox > Incidents')
+    await shows(page, 'the place', `${TAB} + ' > ' + ${text('.inbox-kinds [aria-current]')}`, 'Inbox > Incidents')
     await shows(page, 'all incidents', text('.items-heading p'), '2 incidents, about €8,140 lost')
     await close(page)
   })

@@ -242,11 +242,10 @@ export function questions(at) {
       await close(explore)
     })
 
-    question('Home and Stuck orders start from the last order, and agree with the reports', async () => {
+    question('Home and Delivery start from the last order, and agree with the reports', async () => {
       const sales = euros(salesOf(between('2025-12-15', '2025-12-16')))
       await shows(page, 'the verdict', text('h1'), `Sales were ${sales} on 15 Dec 2025`)
-      await click('.rail a[title=Inbox]')
-      await click('.place-tabs a:text-is("Stuck orders")')
+      await report('Delivery')
       await shows(page, 'paid and not shipped', text('.waits li:nth-child(2) a'), count(unshipped))
       assert.equal(await listed('.waits li:nth-child(2) a'), unshipped.length)
     })

@@ -42,11 +42,11 @@ export function recovery(at) {
     for (const error of page.wrong.splice(0)) assert.match(error, /reading 'name'/)
 
     await page.route('**/*.js', route => route.abort())
-    await navigate(page, '/coverage')
+    await navigate(page, '/rules')
     await shows(page, 'the page', text('.state b'), 'Couldn’t load this page')
     await shows(page, 'the header', chip, /^Incomplete/)
     await page.unroute('**/*.js')
-    await shows(page, 'the page', text('h1'), 'Coverage')
+    await shows(page, 'the page', text('h1'), 'Rules')
     await close(page)
   })
 

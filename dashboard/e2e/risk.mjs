@@ -43,7 +43,7 @@ export function risk(at) {
       await shows(casePage, 'red buttons', texts('.case-dock .dan'), '')
 
       await visit('/orders')
-      await page.click('.place-tabs a:text-is("Held")')
+      await page.click('.place-tabs a:text-is("Held or to review")')
       await page.selectOption('[aria-label="Outcome"]', 'fraud')
       await shows(page, 'the list', texts('.orders-risk'), times(RING, 'Held Fraud'))
       await page.click('a:text-is("ord-ring5")')
@@ -58,7 +58,7 @@ export function risk(at) {
       assert.deepEqual(await accessible(page, 'a held order'), [])
 
       await ledgerHas('the ring', all => all.held_fraud === RING)
-      for (const path of ['/ledger', '/report']) {
+      for (const path of ['/rules', '/report']) {
         await visit(path)
         await shows(page, 'what is held', HELD, 'Held; €600.00; 6 orders, 6 known as fraud')
         await shows(page, 'what was stopped, and what got through', texts('.kpis dt + dd'), /^–; –; /)
@@ -76,11 +76,12 @@ export function risk(at) {
       await visit('/orders/ord-ring5')
       await shows(page, 'the order', STATE, 'To review; Pending')
       await ledgerHas('no ring', all => all.held.orders + all.fraud === 0)
-      for (const path of ['/ledger', '/report']) {
-        await visit(path)
-        await shows(page, 'what was stopped, and what got through', texts('.kpis dt + dd'), /^–; –; /)
-        await shows(page, 'what is held', HELD, '')
-      }
+      await visit('/rules')
+      await shows(page, 'the results', texts('.ledger .state :is(b, a)'), 'No outcomes yet; Upload outcomes')
+      await shows(page, 'what is held', HELD, '')
+      await visit('/report')
+      await shows(page, 'what was stopped, and what got through', texts('.kpis dt + dd'), /^–; –; /)
+      await shows(page, 'what is held', HELD, '')
     })
 
     await t.test('one order is held, released and marked as fraud', async () => {
@@ -119,11 +120,11 @@ export function risk(at) {
       await visit('/decisions')
       await shows(page, 'Decisions', text('.decisions-figures > :nth-child(4)'), 'Blocked€70.001 order')
       await ledgerHas('the block', all => all.blocked.orders === 1)
-      await visit('/ledger')
+      await visit('/rules')
       await shows(page, 'the ledger', text('.ledger-prevented .kpis > :nth-child(2)'),
         'Blocked at checkout€70.001 order')
-      await visit('/rules')
-      await shows(page, 'the list of rules', texts('.rules .name small'), /1 match blocked at checkout/)
+      await shows(page, 'the list of rules', texts('.rules .name small'), /\b1 blocked at checkout/)
+      assert.doesNotMatch(await page.textContent('.rules'), /no matches/)
     })
 
     await t.test('a viewer gets no buttons', async () => {

@@ -108,6 +108,8 @@ export function setup(at) {
     await page.click('text=Add email')
     for (const [name, value] of Object.entries({ to: 'ann@shop.example', from: 'weir@shop.example', host: '127.0.0.1',
       port: String(mail.port), user: 'weir@shop.example', secret: 'wrong' })) await page.fill(`dialog input[name=${name}]`, value)
+    await page.click('text=Save and send a test')
+    await shows(page, 'the advice', text('dialog [role=alert]'), /no STARTTLS; under Encryption, choose TLS or None/)
     await page.selectOption('select[name=security]', 'smtp+insecure')
     await page.click('text=Save and send a test')
     await shows(page, 'the refusal', text('dialog [role=alert]'), /^Saved, but the test didn’t arrive: .*Wrong password/)

@@ -41,6 +41,9 @@ export function work(at) {
     const was = await page.inputValue('textarea')
     await page.fill('textarea', was.replace(/when:.*/, 'when: cardz > 2'))
     await shows(page, 'the problem', text('.problems'), /^Ln \d+, Col \d+ .*cardz/)
+    await page.fill('textarea', was.replace(/when:.*/, 'when: new_customer'))
+    await shows(page, 'the problem', text('.problems'), /"new_customer"; see the related names below\.$/)
+    await shows(page, 'the related names', text('.vocabulary[open] li:nth-child(2)'), /^customer_age time since /)
     assert.equal(await page.isDisabled('.head .pri'), true, 'a wrong rule may not be applied')
     await page.fill('textarea', was + '\n# looked at\n')
     await shows(page, 'the verdict', text('.verdict'), /^Valid/)
@@ -82,6 +85,7 @@ export function work(at) {
 
   test("a shop's records are recognized, and a field is matched by hand", async () => {
     const { browser, shop } = at(), page = await open(browser, shop.url + '/connect', { author: 'ana' })
+    await page.click('text=Read its events from Kafka')
     await page.click('button:has-text("Analyze 4 topics")')
     await shows(page, 'the sources', text('.sources'), 'accountsorderspaymentsshipments')
     // Four rules need a payment provider's risk level and checks, which the generated shop doesn't send.

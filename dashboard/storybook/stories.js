@@ -151,7 +151,7 @@ const OPENED = {
   },
   rule: { invalid: { server: { post: invalid }, then: page => page.type('textarea', '\nwhen: cardz > 2\n') } },
   metric: { invalid: { server: { post: invalid }, then: page => page.type('textarea', '\nwhere: cardz > 2\n') }, remove: { then: click('Remove') } },
-  connect: { matched: { server: { post: recognized }, then: click('Analyze') }, paste: { then: click('Paste') } },
+  kafka: { matched: { server: { post: recognized }, then: click('Analyze') }, paste: { then: click('Paste') } },
   notifications: { email: { then: click('Add email') } },
   people: {
     admin: { server: as({}) }, viewer: { server: as({ role: 'viewer' }) }, exposed: { server: as({ required: false, exposed: true, signed_in: false, name: '' }) },
@@ -167,7 +167,8 @@ const SERVER = { body: same, meta: same, post: valid }
 const FEW = { 'rule-new': ['live', 'long'], 'metric-new': ['live', 'error'], people: ['live'],
   learn: ['live', 'loading', 'empty', 'error', 'long'], report: ['live', 'loading', 'empty', 'error', 'long', 'huge'],
   decision: ['live', 'long'], incidents: ['live', 'error'], matches: ['live', 'empty', 'long'],
-  ledger: ['live', 'loading', 'empty', 'error', 'long', 'huge'], coverage: ['live', 'loading', 'empty', 'error', 'long'] }
+  kafka: ['live', 'error'], 'reports-delivery': ['live', 'huge'],
+  coverage: ['live', 'loading', 'empty', 'error', 'long'] }
 
 /** All stories: {name: 'page/state', path, server, then, chip, author}. */
 export function stories(pages) {

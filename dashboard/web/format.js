@@ -190,5 +190,5 @@ export const newDay = (t, above) => above != null && day(t, true) === day(above,
 export const weekday = t => date(t, { weekday: 'short' }) + ' ' + day(t, older(t))
 /** The same without fractions: 8 s */
 export const brief = s => age(s).replace(/^(\d)[.,]\d s$/, '$1 s')
-/** How long ago: 8 s, 2 min, 3 h */
-export const ago = (t, now) => brief(Math.max(0, now - Date.parse(t)) / 1000)
+/** Says how long ago a time was, in its largest unit: 8 s, 2 min, 3 h */
+export const ago = (t, now) => duration(Math.floor(Math.max(0, now - Date.parse(t)) / 1000))[0].join(' ')

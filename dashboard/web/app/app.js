@@ -38,16 +38,19 @@ function switchTheme() {
 const isSettings = () => currentTab()?.[1].place === 'Settings'
 const switchPause = () => setPaused(!paused.value && !isSettings())
 
+const PLACE_WORDS = { Home: 'today', Inbox: 'to do' }
+
 /** Returns the pages that the user may open, and the shell's actions, for the search dialog. */
 function commands(showKeys) {
   const places = Object.keys(PLACES)
   const goTo = (place, name, href, more) => ({ group: 'Go to', icon: PLACES[place], name, href, ...more })
-  const tab = ([at, { place, title, words = '', key }]) =>
+  const tab = ([at, { under, place = PAGES[under].place, title, words = '', key }]) =>
     goTo(place, title, addressOf(at), { detail: place, words: `${place} ${words}`, aside: key && 'g ' + key[0] })
   const action = (icon, name, words, run, aside) => ({ group: 'Do', icon, name, words, run, aside })
   return [
-    ...places.map(place => goTo(place, place, addressOfPlace(place), place === 'Home' && { words: 'today' })),
+    ...places.map(place => goTo(place, place, addressOfPlace(place), { words: PLACE_WORDS[place] })),
     ...places.map(tabsOf).filter(tabs => tabs.length > 1).flat().map(tab),
+    ...Object.entries(PAGES).filter(([, page]) => page.under && page.words).map(tab),
     action('theme', 'Switch theme', 'dark light mode', switchTheme),
     ...isSettings() ? [] : [action('pause', `${paused.value ? 'Resume' : 'Pause'} updates`, 'live', switchPause, 'p')],
     action('key', 'Show keyboard shortcuts', 'keys help', showKeys, '?'),
@@ -91,7 +94,7 @@ function Navigation() {
 
 route.subscribe(now => {
   const path = movedTo(now)
-  if (path) go(path + location.search, true)
+  if (path) go(path + location.search.replace('?', path.includes('?') ? '&' : '?'), true)
   else if (isSettings()) setPaused(false)
 })
 

@@ -1,64 +1,102 @@
-// A rule over the past: how far it has come, what it would have found, what that changes against the rules in force, and, where it is
-// known what was fraud, how well it does at each threshold.
+// The panel that runs a rule on past events. The last 14 days run as a preview, with several values of a threshold. Any
+// other period compares the rule with the current rules, and with the orders' outcomes.
 import { useReducer, useState } from 'preact/hooks'
 import { html } from '../html.js'
 import { Icon } from '../icons.js'
-import { EntityLink, Pill, State, sentenceOf } from '../parts.js'
+import { EntityLink, Panel, Pill, State, sentenceOf } from '../parts.js'
 import { ask, useLive } from '../api.js'
 import { asDocument } from '../editor.js'
+import { Preview } from '../pages/rules/preview.js'
+import { useSweep } from '../pages/rules/sweep.js'
 import { route, set } from '../router.js'
+import { hasRole } from '../session.js'
 import { Row, Table } from '../ui/ledger/accuracy.js'
 import * as f from '../format.js'
 import { plural, predicate, prose } from '../say.js'
 
-const SPANS = [['1', 'last hour'], ['24', 'last 24 h'], ['168', 'last 7 days'], ['720', 'last 30 days'], ['', 'all stored events']]
+const PREVIEW = '336' // hours
+const SPANS = [['1', 'last hour'], ['24', 'last 24 h'], ['168', 'last 7 days'], [PREVIEW, 'last 14 days, by threshold'],
+  ['720', 'last 30 days'], ['', 'all stored events']]
 const STATES = { running: ['info', 'Running', 'refresh'], done: ['good', 'Done', 'check'], cancelled: ['warn', 'Stopped', 'x'], failed: ['bad', 'Failed', 'warn'] }
 const sums = list => list.map(m => f.exact({ ...m, amount: String(m.amount) }))
 
-export function Backtest({ id, fresh, yaml, edited, blocked }) {
-  const job = route.value.params.get('backtest') ?? '', [hours, setHours] = useState('24'), [refused, refuse] = useState('')
-  const answer = useLive(job ? '/v1/rules/backtest/' + encodeURIComponent(job) : null), b = answer.data
-  const run = async () => {
+/** Runs the rule in the editor on one period. The job is in the address, so that a link shows its report. */
+function useReport(d, hours) {
+  const job = route.value.params.get('backtest'), path = job && '/v1/rules/backtest/' + encodeURIComponent(job)
+  const answer = useLive(path || null), [refused, refuse] = useState(''), id = d.target || 'new'
+  async function setOn(on) {
     refuse('')
     try {
-      const body = { ...(edited || fresh ? { yaml: asDocument(yaml, id).document } : { id }), ...(hours && { from: new Date(Date.now() - hours * 3600e3).toISOString() }), against: 'current' }
+      if (!on) return await ask(path, { method: 'DELETE' }).then(() => answer.reload())
+      const rule = d.edited || d.fresh ? { yaml: asDocument(d.text, id).document } : { id }
+      const body = { ...rule, ...(hours && { from: new Date(Date.now() - hours * 3600e3) }), against: 'current' }
       set({ backtest: (await ask('/v1/rules/backtest', { method: 'POST', body })).body.id })
-    } catch (e) { refuse(e.status === 404 || e.status === 405 ? 'Backtests aren’t available on this server.' : e.problem.problems?.[0]?.message ?? e.message) }
+    } catch (e) {
+      const isMissing = on && (e.status === 404 || e.status === 405)
+      refuse(isMissing ? 'Backtests aren’t available on this server.' : e.problem?.problems?.[0]?.message ?? e.message)
+    }
   }
-  const stop = async () => { try { await ask('/v1/rules/backtest/' + encodeURIComponent(job), { method: 'DELETE' }); answer.reload() } catch (e) { refuse(e.message) } }
-  const r = b?.report, running = b?.state === 'running'
-  return html`<div class="grid"><section class="panel c12" aria-labelledby="p-back"><header><h2 id="p-back">Backtest</h2>
-      <p class="ell">${r ? `${f.moment(Date.parse(r.from))} – ${f.moment(Date.parse(r.to))} ${f.zoneWord()}, ${plural(r.events, 'event')} in ${f.durationText(r.seconds)}` : 'runs the rule on past events, without opening cases'}</p>
-      ${b && html`<${Pill} of=${STATES[b.state]} />`}<span class="sp"></span>
-      <label class="btn s pick"><span class="sr">Time range</span>
-          <select value=${hours} onChange=${e => setHours(e.target.value)}>${SPANS.map(([h, w]) => html`<option value=${h}>${w}</option>`)}</select>
-          <${Icon} name="down" size="12" /></label>
-      ${running ? html`<button class="btn s" onClick=${stop}>Stop</button>` : html`<button class="btn s" disabled=${blocked} onClick=${run}>
-          <${Icon} name="play" size="12" />${job ? 'Run again' : 'Run'}</button>`}</header>
-    ${refused && html`<div class="strip bad" role="alert"><${Icon} name="warn" size="14" />${sentenceOf(refused)}</div>`}
-    ${b?.partial && html`<div class="strip warn"><${Icon} name="clock" size="14" />The backtest ended early (${b.partial}), so these figures are lower bounds.</div>`}
-    ${running && html`<${Progress} b=${b} />`}
-    ${b?.state === 'failed' && html`<div class="body"><${State} icon="warn" title="Backtest failed">${sentenceOf(b.problem)}<//></div>`}
-    ${!b && answer.error?.status === 404 && html`<div class="body">
-        <${State} icon="inbox" title="Backtest not found">Reports are kept for an hour. Run it again.<//></div>`}
-    ${r && html`<${Report} r=${r} id=${id} />`}</section></div>`
+  return { id, answer, refused, setOn, on: answer.data?.state === 'running' }
+}
+
+function stateOf({ current, invalid, on, running }) {
+  if (current) return ['good', 'Up to date', 'check']
+  if (!on) return null
+  if (invalid) return ['warn', 'Rule is invalid', 'warn']
+  const share = running?.total ? ' ' + f.percentText(Math.min(0.99, running.events / running.total), 0) : ''
+  return ['info', 'Running' + share, 'refresh']
+}
+
+export function Backtest({ d, caseId }) {
+  const mayPreview = hasRole('analyst')
+  const [hours, setHours] = useState(mayPreview && !route.value.params.get('backtest') ? PREVIEW : '24')
+  const sweep = useSweep(d, caseId), report = useReport(d, hours), isPreview = hours === PREVIEW
+  const { on, setOn } = isPreview ? sweep : report
+  const state = isPreview ? stateOf(sweep) : STATES[report.answer.data?.state]
+  function choose(e) {
+    if (on) setOn(false)
+    set({ backtest: '' })
+    setHours(e.target.value)
+  }
+  const controls = html`${state && html`<${Pill} of=${state} />`}
+    <label class="btn s pick"><span class="sr">Time range</span><select value=${hours} onChange=${choose}>
+      ${SPANS.map(([h, words]) => (mayPreview || h !== PREVIEW) && html`<option value=${h}>${words}</option>`)}
+    </select><${Icon} name="down" size="12" /></label>
+    ${!(isPreview && sweep.current) && html`<button class="btn s" disabled=${!on && d.check.problems.length > 0}
+      onClick=${() => setOn(!on)}>${on ? 'Stop' : 'Run'}</button>`}`
+  return html`<${Panel} id="p-back" title="Backtest" span=${12} controls=${controls}>
+    ${isPreview ? html`<${Preview} sweep=${sweep} hasCase=${!!caseId} />` : html`<${Job} of=${report} />`}<//>`
+}
+
+function Job({ of: { id, answer, refused } }) {
+  const b = answer.data
+  return html`${refused && html`<p class="warn sm" role="alert">${sentenceOf(refused)}</p>`}
+    ${b?.partial && html`<p class="warn sm">It ended early (${b.partial}), so these figures are lower bounds.</p>`}
+    ${b?.state === 'running' && html`<${Progress} b=${b} />`}
+    ${b?.state === 'failed' && html`<${State} icon="warn" title="Backtest failed">${sentenceOf(b.problem)}<//>`}
+    ${!b && (answer.error?.status === 404
+      ? html`<${State} icon="inbox" title="Backtest not found">Reports are kept for an hour. Run it again.<//>`
+      : html`<p class="muted sm">Replays past events, and compares this rule with the current ones.</p>`)}
+    ${b?.report && html`<${Report} r=${b.report} id=${id} />`}`
 }
 
 function Progress({ b }) {
   const share = b.total ? Math.min(1, b.events / b.total) : 0, left = share > 0.02 ? (Date.now() - Date.parse(b.started)) / 1000 * (1 - share) / share : null
-  return html`<div class="body"><div class="row sm">
+  return html`<div class="row sm">
       <b class="b">${b.total ? plural(b.events, 'event') + ' of about ' + f.number(b.total) : 'Reading the topics'}</b><span class="sp"></span>
       <span class="muted">${b.total ? f.percentText(share, 0) : ''}${left != null ? `, about ${f.durationText(Math.max(1, Math.round(left)))} left` : ''}</span></div>
     <div class="prog" role="progressbar" aria-label="Backtest" aria-valuemin="0" aria-valuemax="100" aria-valuenow=${Math.round(share * 100)}>
-        <i style=${{ width: share * 100 + '%' }}></i></div></div>`
+        <i style=${{ width: share * 100 + '%' }}></i></div>`
 }
 
 function Report({ r, id }) {
   const now = r.rules.find(x => x.id === id) ?? r.rules.find(x => !r.against?.rules.some(y => y.id === x.id)) ?? r.rules[0], then = r.against?.rules.find(x => x.id === now?.id), labels = now?.labels, o = r.against
-  if (!now) return html`<div class="body"><${State} icon="inbox" title="Nothing to test">The definition contains no rule.<//></div>`
+  if (!now) return html`<${State} icon="inbox" title="Nothing to test">The definition contains no rule.<//>`
   const before = then && then.state === 'live' ? then : null, kpi = (k, v, more) => html`<div><dt>${k}</dt>
       <dd>${v} <small>${more}</small></dd></div>`, wins = sums(now.at_risk)
-  return html`<div class="body">
+  return html`<div class="preview">
+    <p class="sm muted">${f.moment(Date.parse(r.from))} – ${f.moment(Date.parse(r.to))} ${f.zoneWord()},
+      ${' ' + plural(r.events, 'event')} in ${f.durationText(r.seconds)}</p>
     ${(r.warnings ?? []).map(w => html`<p class="warn sm">${prose(sentenceOf(w))}</p>`)}${now.broken > 0 && html`<p class="bad sm">${plural(now.broken, 'evaluation')} failed because of an error in the rule.</p>`}
     <dl class="kpis">${kpi('Matches per day', f.number(now.alerts_per_day, now.alerts_per_day < 10 ? 1 : 0), before ? `live ${f.number(before.alerts_per_day, before.alerts_per_day < 10 ? 1 : 0)}` : `${plural(now.alerts, 'match', 'matches')} in total`)}
       ${labels ? kpi('Precision', f.percentText(labels.precision, 0), before?.labels ? `live ${f.percentText(before.labels.precision, 0)}` : '') : kpi('Flagged', f.number(now.entities), `${now.entities === 1 ? 'entity' : 'entities'}, ${plural(now.orders, 'order')}`)}

@@ -10,8 +10,8 @@ const entity = () => import('./entity.js').then(m => m.Entity)
 
 /**
  * A page with a `place` is one of its tabs, in this order; others mark the tab at the address `under`. A tab without
- * `load` is a view of another page. The optional fields:
- * - `words`: more words by which Ctrl K finds the tab
+ * `load` is a view of another page. Any other entry without it is a short address: see `movedTo`. The optional fields:
+ * - `words`: more words by which Ctrl K finds the page. One that isn't a tab is found only if it has some
  * - `key`: its shortcut after `g`, which no other page may have
  * - `role`: the minimum role that sees the tab. Only the API's roles protect the data
  * - `range`: the page shares the top bar's range, and opens with this one. `overTime` also shares filters and currency
@@ -25,29 +25,23 @@ export const PAGES = {
   },
 
   '/inbox': {
-    place: 'Inbox', title: 'To do', key: 'i', words: 'suggestions',
+    place: 'Inbox', title: 'Inbox', key: 'i',
     load: () => import('../pages/inbox/inbox.js').then(m => m.Inbox),
   },
   '/cases': {
-    place: 'Inbox', title: 'Cases', key: 'f', words: 'queue',
-    load: () => import('../pages/cases/cases.js').then(m => m.Cases),
+    title: 'Cases', under: '/inbox', key: 'f', words: 'queue',
     item: () => import('../pages/case/case.js').then(m => m.Case),
   },
-  '/stuck': {
-    place: 'Inbox', title: 'Stuck orders', words: 'late parcels unpaid duplicate charges',
-    load: () => import('../pages/inbox/stuck.js').then(m => m.Stuck),
-  },
-  '/incidents': {
-    place: 'Inbox', title: 'Incidents', words: 'past outages cost',
-    load: () => import('../pages/inbox/inbox.js').then(m => m.Incidents),
-  },
+  '/stuck': { title: 'Stuck orders', under: '/inbox', words: 'late parcels unpaid duplicate charges' },
+  '/incidents': { title: 'Incidents', under: '/inbox', words: 'past outages cost' },
 
   '/orders': {
     place: 'Orders', title: 'All orders', key: 'd', range: 'all', words: 'export',
     load: () => import('./order.js').then(m => m.Page),
   },
-  '/orders?state=outstanding&risk_status=held': { place: 'Orders', title: 'Held', words: 'hold' },
-  '/orders?state=outstanding&risk_status=review': { place: 'Orders', title: 'To review' },
+  '/orders?state=outstanding&risk_status=held&risk_status=review': {
+    place: 'Orders', title: 'Held or to review', words: 'hold',
+  },
   '/orders?state=unshipped': { place: 'Orders', title: 'Not shipped', words: 'unshipped' },
   '/orders?state=disputed': { place: 'Orders', title: 'Disputed', words: 'disputes chargebacks' },
   '/customers': { title: 'Customers', under: '/orders', load: entity },
@@ -75,17 +69,14 @@ export const PAGES = {
     load: () => import('../pages/report/report.js').then(m => m.WeeklyReport),
   },
 
-  '/ledger': {
-    place: 'Fraud', title: 'Results', words: 'ledger savings stopped precision',
-    load: () => import('../pages/rules/tabs.js').then(m => m.Results),
+  '/rules': {
+    place: 'Fraud', title: 'Rules', key: 'r', words: 'results ledger savings stopped precision',
+    load: () => import('../pages/rules/list.js').then(m => m.RuleList),
+    item: () => import('./rules.js').then(m => m.RulePage),
   },
-  '/rules': { place: 'Fraud', title: 'Rules', key: 'r', load: () => import('./rules.js').then(m => m.Rules) },
-  '/coverage': {
-    place: 'Fraud', title: 'Coverage', words: 'blind silent missing fields',
-    load: () => import('../pages/rules/tabs.js').then(m => m.Gaps),
-  },
+  '/coverage': { title: 'Coverage', under: '/rules', words: 'blind silent missing fields' },
   '/learn': {
-    place: 'Fraud', title: 'Suggestions and models', words: 'learn suggest train upload chargebacks',
+    title: 'Suggestions and models', under: '/rules', words: 'learn suggest train upload chargebacks',
     load: () => import('./suggestions.js').then(m => m.Suggestions),
   },
   '/lists': {
@@ -97,7 +88,7 @@ export const PAGES = {
     load: () => import('../pages/decisions/decisions.js').then(m => m.Decisions),
   },
   '/fraud': {
-    title: 'Matches', under: '/rules', itemUnder: '/cases',
+    title: 'Matches', under: '/rules', itemUnder: '/inbox',
     load: () => import('../pages/matches/matches.js').then(m => m.Matches),
     item: () => import('./alert.js').then(m => m.Match),
   },
@@ -111,6 +102,7 @@ export const PAGES = {
     place: 'Settings', title: 'Connections', key: 'c', role: 'admin',
     words: 'shopify woocommerce stripe adyen paypal kafka webhooks import csv undo',
     load: () => import('../pages/connect/connect.js').then(m => m.Connect),
+    item: () => import('../pages/connect/kafka.js').then(m => m.Kafka),
   },
   '/notifications': {
     place: 'Settings', title: 'Notifications', role: 'admin', words: 'email e-mail smtp slack webhooks digest notify',
@@ -129,7 +121,7 @@ export const PAGES = {
     load: () => import('../pages/metrics/metrics.js').then(m => m.Metrics),
   },
   '/query-api': {
-    place: 'Settings', title: 'API', words: 'query reference endpoints',
+    title: 'API', under: '/people', words: 'query reference endpoints',
     load: () => import('../pages/api/api.js').then(m => m.Api),
   },
   '/operations': {
@@ -138,8 +130,14 @@ export const PAGES = {
   },
 }
 
-/** Returns the path that now serves an address of an earlier version, if it has moved. Its parameters still apply. */
+const MERGED = new Map([
+  ['stuck', '/inbox?show=stuck'], ['incidents', '/inbox?show=incidents'],
+  ['ledger', '/rules'], ['coverage', '/rules?coverage=1'],
+])
+
+/** Returns the address that now serves one of an earlier version, if it has moved. Its parameters still apply. */
 export function movedTo({ path: [page, id, entity], params }) {
+  if (MERGED.has(page)) return MERGED.get(page)
   if (page === 'entities' ? entity : id) return
   const has = (...names) => names.some(name => params.has(name)), tab = params.get('tab')
   switch ('/' + page) {
@@ -147,8 +145,7 @@ export function movedTo({ path: [page, id, entity], params }) {
     case '/funnel': return '/overview'
     // Cases can't show what shadow rules or operations rules matched, so these filters keep their plain list.
     case '/fraud': return !has('rule', 'kind', 'shadow', 'min_score') && tab !== 'resolved' && '/cases'
-    case '/cases': return tab === 'operations' && '/stuck'
-    case '/rules': return has('from', 'to') && '/ledger'
+    case '/cases': return '/inbox?show=' + (tab === 'operations' ? 'stuck' : 'cases')
     case '/customers': return '/reports/customers'
     case '/entities': return '/orders'
   }

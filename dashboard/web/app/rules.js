@@ -1,86 +1,29 @@
-// The rules: how each does, and a page for one with its definition, what checking it says, its state, its versions and its past.
+// A rule's page: its results, definition, backtest, state and versions.
 import { useState } from 'preact/hooks'
 import { html } from '../html.js'
 import { Icon, Severity } from '../icons.js'
-import { Asked, Dialog, Panel, Pill, Spark, State } from '../parts.js'
+import { AsOf, Asked, Dialog, Panel, Pill, State } from '../parts.js'
 import { Apply, Conflict, EditButtons, Removed, Text, Versions, useDefinition } from '../ui/definition.js'
-import { SearchField } from '../ui/search.js'
-import { ActionField, RuleAction } from '../pages/rules/action.js'
-import { CoverageOfRule, Sees, useCoverage } from '../pages/rules/coverage.js'
+import { ActionField } from '../pages/rules/action.js'
+import { CoverageOfRule } from '../pages/rules/coverage.js'
 import { FromCase, Shadow, Traits } from '../pages/rules/draft.js'
-import { LearnButtons } from '../pages/rules/learn.js'
-import { AtCheckout, Jumps, LedgerOfRule, useLedger } from '../pages/rules/ledger.js'
+import { Jumps, LedgerOfRule } from '../pages/rules/ledger.js'
 import { Noise } from '../pages/rules/noise.js'
 import { lazy } from '../ui/lazy.js'
 import { ask, query, useLive } from '../api.js'
-import { route, set, to } from '../router.js'
+import { route, to } from '../router.js'
 import { present } from '../store.js'
 import * as f from '../format.js'
-import { RULE_STATE, STATUS, plural, sentence } from '../say.js'
+import { RULE_STATE, STATUS, sentence } from '../say.js'
 
 const Backtest = lazy(() => import('./backtest.js').then(m => m.Backtest))
-const Preview = lazy(() => import('../pages/rules/preview.js').then(m => m.Preview))
 
-export function Rules() {
-  const [, id] = route.value.path, from = route.value.params.get('case')
+export function RulePage({ id }) {
+  const from = route.value.params.get('case')
   if (id === 'new' && from) {
     return html`<${FromCase} id=${from} key=${from} render=${draft => html`<${Rule} id=${id} draft=${draft} />`} />`
   }
-  return id ? html`<${Rule} id=${id} key=${id} />` : html`<${List} />`
-}
-
-/** Alerts counted by rule: {rule: n}, null while not known. */
-const useCounts = filter => useLive('/v1/alerts?' + query({ limit: 1, shadow: 'include', ...filter })).data?.facets.rule ?? null
-
-const HOURS = 24, NONE = new Array(HOURS).fill(0), sum = list => list.reduce((a, b) => a + b, 0)
-/** The alerts of each rule by hour, oldest first: rule → counts; null while not known. */
-function useHours() {
-  const { data } = useLive('/v1/alerts/hourly?' + query({ hours: HOURS, shadow: 'include' }))
-  return data && { of: rule => data.rules.find(r => r.rule === rule)?.counts ?? NONE, from: Date.parse(data.from) }
-}
-
-/** Alerts by hour as a line from zero, and in words when they were most. */
-function Hours({ counts, from }) {
-  const most = Math.max(...counts), at = from + counts.indexOf(most) * 3600e3
-  if (!most) return html`<span class="muted sm">no matches</span>`
-  const says = `Peak: ${plural(most, 'match', 'matches')} per hour, ${f.clock(at)} to ${f.clock(at + 3600e3)}`
-  return html`<div title=${says}><${Spark} list=${counts} zero /><span class="sr">${says}</span></div>`
-}
-
-function List() {
-  const rules = useLive('/v1/rules'), q = route.value.params.get('q') ?? '', hours = useHours()
-  const right = useCounts({ status: 'confirmed' }), wrong = useCounts({ status: 'false_positive' }), coverage = useCoverage()
-  const all = rules.data?.rules ?? [], shown = all.filter(r => (r.id + ' ' + r.title + ' ' + r.state + ' ' + r.typology + ' ' + r.action).toLowerCase().includes(q.toLowerCase()))
-  const ledger = useLedger()
-  const states = Object.keys(RULE_STATE).map(s => [all.filter(r => r.state === s).length, s]).filter(([n]) => n)
-  return html`<main class="main" id="main" tabindex="-1"><div class="head"><h1>Rules</h1>
-      <p>${states.map(([n, s]) => `${n} ${s}`).join(', ')}${rules.data?.revision ? `; revision ${rules.data.revision}` : ''}</p>
-      <span class="sp"></span>
-    <${SearchField} small label="Search rules" value=${q} onSearch=${q => set({ q })} />
-        <${LearnButtons} /><a class="btn pri s" href="/rules/new"><${Icon} name="plus" size="12" />New rule</a></div>
-    <${Asked} of=${rules} height=${300}>
-    ${rules.data?.problem && html`<div class="strip bad panel" role="alert"><${Icon} name="warn" size="14" />
-        <span>This server is still using an earlier revision: ${rules.data.problem}</span></div>`}
-    <${Jumps} rules=${all} /><${Noise} rules=${all} from=${rules} />
-    <section class="panel" aria-label="All rules">${shown.length === 0 ? html`<div class="body">
-        <${State} icon="inbox" title=${q ? 'No matching rules' : 'No rules yet'}>${q ? 'You can search by id, title, state, typology or action.' : 'Add one, or apply a file with weir rules apply.'}<//></div>`
-    : html`<div class="scroll"><table class="tbl rules"><thead><tr><th scope="col">Rule</th><th scope="col" class="hide-s">State</th><th scope="col" class="hide-s">Severity</th>
-        <th scope="col" class="r hide-s">Matches, 1 h</th><th scope="col" class="r">24 h</th><th scope="col" class="by-hour">By hour<span class="hide-s">, 24 h</span></th>
-        <th scope="col" class="r hide-s" title="The share of decided matches that analysts confirmed">Confirmed</th>
-        <th scope="col" class="r hide-s">Sees</th><th scope="col" class="r hide-s">Changed</th></tr></thead>
-      <tbody>${shown.map(r => { const off = r.state === 'draft' || r.state === 'retired', n = (right?.[r.id] ?? 0) + (wrong?.[r.id] ?? 0), counts = hours?.of(r.id)
-        return html`<tr key=${r.id}><td class="b name">
-            <a class="plain" href=${to('rules', r.id)}>${r.title || sentence(r.id)}</a> <span class="muted sm w4">v${r.version}</span>
-            <${RuleAction} of=${r} /><${AtCheckout} of=${ledger} id=${r.id} />
-            <span class="only-s coverage-beside"><${Pill} of=${RULE_STATE[r.state]} />
-            <${Sees} of=${coverage} id=${r.id} onlyProblems /></span></td><td class="hide-s">
-            <${Pill} of=${RULE_STATE[r.state]} /></td><td class="hide-s"><${Severity} of=${r.severity} /></td>
-            <td class="r hide-s">${off ? '–' : counts && f.number(counts.at(-1))}</td><td class="r">${off ? '–' : counts && f.number(sum(counts))}</td>
-            <td class="by-hour">${!off && counts && html`<${Hours} counts=${counts} from=${hours.from} />`}</td>
-            <td class="r hide-s">${n ? html`<b class="b">${f.percent((right?.[r.id] ?? 0) / n, 0)}%</b> <span class="muted sm">of ${n}</span>` : html`<span class="muted sm">no decisions</span>`}</td>
-            <td class="r hide-s sees"><${Sees} of=${coverage} id=${r.id} /></td>
-            <td class="r muted sm hide-s">${[r.author, r.changed_at && f.day(Date.parse(r.changed_at))].filter(Boolean).join(', ')}</td></tr>` })}</tbody></table></div>`}</section>
-    <//></main>`
+  return html`<${Rule} id=${id} key=${id} />`
 }
 
 const BLANK = `id: new_rule
@@ -101,7 +44,7 @@ const RULE = {
 }
 
 function Rule({ id, draft }) {
-  const d = useDefinition(RULE, id, draft?.yaml ?? BLANK, draft?.case), [asking, askFor] = useState(null), { fresh, edited, target, base } = d, r = d.now
+  const d = useDefinition(RULE, id, draft?.yaml ?? BLANK, draft?.case), [asking, askFor] = useState(null), { fresh, edited, base } = d, r = d.now
   const move = (state, reason) => { askFor(null); return d.write((author, etag) => ask(`/v1/rules/${encodeURIComponent(id)}/state`, { method: 'POST', headers: { 'If-Match': etag }, body: { state, author, ...(reason && { reason }) } })) }
   const next = { live: ['paused', 'Pause'], shadow: ['live', 'Make live'], draft: ['shadow', 'Run in shadow'], paused: ['live', 'Make live'], retired: ['shadow', 'Run in shadow'] }[r?.state]
   return html`<main class="main" id="main" tabindex="-1">
@@ -115,23 +58,26 @@ function Rule({ id, draft }) {
       <${Removed} d=${d} />
       ${r && html`<${Jumps} rules=${[r]} /><${Noise} rules=${[r]} from=${d.answer} /><${Figures} id=${id} r=${r} />
         ${r.typology !== 'operations' && html`<${LedgerOfRule} id=${id} />`}`}
-      <div class="grid"><${Text} d=${d}><${ActionField} d=${d} />${draft && html`<${Traits} d=${d} draft=${draft} />`}<//>
-        <div class="c5 col gap"><${Preview} d=${d} caseId=${draft?.case} />${r && html`<${CoverageOfRule} id=${id} />`}${!fresh && html`<${Versions} d=${d} mark=${v => html`<${Pill} of=${RULE_STATE[v.state]} />`} />`}${!fresh && html`<${Latest} id=${id} />`}${fresh && html`<${Panel} id="p-how" title="Before going live">
+      <div class="grid rule-halves"><${Text} d=${d}><${ActionField} d=${d} />${draft && html`<${Traits} d=${d} draft=${draft} />`}<//>
+        <div class="c5 col gap">${d.text && html`<${Backtest} d=${d} caseId=${draft?.case} />`}
+          ${r && html`<${CoverageOfRule} id=${id} />`}${!fresh && html`<${Versions} d=${d} mark=${v => html`<${Pill} of=${RULE_STATE[v.state]} />`} />`}${!fresh && html`<${Latest} id=${id} />`}${fresh && html`<${Panel} id="p-how" title="Before going live">
             <ol class="steps"><li>The rule is checked as you type. It doesn’t run until you start it.</li>
             <li>With <code>state: shadow</code>, its matches are recorded, but open no case.</li>
             <li>A new feature, such as <code>count(7d, card)</code>, starts empty. The rule waits for one window, or for <code>weir rules warm</code>.</li>
-            <li>Review those matches, then make the rule live.</li></ol><//>`}</div></div>
-      ${d.text && html`<${Backtest} id=${fresh ? target || 'new' : id} fresh=${fresh} yaml=${d.text} edited=${edited} blocked=${d.check.problems.length > 0} />`}<//>
+            <li>Review those matches, then make the rule live.</li></ol><//>`}</div></div><//>
     ${asking != null && html`<${Move} to=${asking} now=${r?.state} onClose=${() => askFor(null)} onMove=${move} />`}<${Apply} d=${d} /></main>`
 }
 
 /** How the rule does, from its alerts and what people made of them. A shadow's alerts are held against what the live rules say of the same entities. */
 function Figures({ id, r }) {
-  const of = (filter, limit = 1) => useLive('/v1/alerts?' + query({ rule: id, limit, ...filter })).data
-  const day = of({ shadow: 'exclude', started_from: 'now-24h' }), shadow = of({ shadow: 'only', started_from: 'now-7d' }, 500), all = of({ shadow: 'include' })
-  const open = of({ shadow: 'include', resolved: 'exclude', status: 'open,acknowledged' })
+  const of = (filter, limit = 1) => useLive('/v1/alerts?' + query({ rule: id, limit, ...filter }))
+  const counts = [
+    of({ shadow: 'exclude', started_from: 'now-24h' }), of({ shadow: 'only', started_from: 'now-7d' }, 500),
+    of({ shadow: 'include' }), of({ shadow: 'include', resolved: 'exclude', status: 'open,acknowledged' }),
+  ]
+  const [day, shadow, all, open] = counts.map(one => one.data)
   const s = all?.facets.status ?? {}, right = s.confirmed ?? 0, wrong = s.false_positive ?? 0, both = shadow?.alerts.filter(a => a.case_score > 0).length ?? 0, only = (shadow?.alerts.length ?? 0) - both
-  return html`<section class="panel facts-panel"><dl class="kpis">
+  return html`<section class="panel facts-panel"><${AsOf} of=${counts} /><dl class="kpis">
     <div><dt>Matches, 24 h</dt><dd>${day ? f.number(day.total) : '–'} <small>${all ? `${f.number(all.total)} in total` : ''}</small></dd></div>
     <div><dt>Confirmed by analysts</dt><dd>${right + wrong ? f.percent(right / (right + wrong), 0) + '%' : '–'} <small>${right + wrong ? `${right + wrong} decided` : 'no decisions'}</small></dd></div>
     <div><dt>Open now</dt><dd>${open ? f.number(open.total) : '–'} <small>

@@ -13,6 +13,7 @@ import { Dialog, Panel, State, sentenceOf } from '../parts.js'
 import { askBeforeLeaving, go, to, useUnsaved } from '../router.js'
 import { plural } from '../say.js'
 import { useCompletion } from './completion.js'
+import { Vocabulary, withoutBadGuess } from './vocabulary.js'
 import { draftOf, keepDraft } from '../session.js'
 
 /** The kind of definition being edited. */
@@ -325,6 +326,7 @@ export function Text({ d, children }: { d: Edited; children?: ComponentChildren 
         />
       )}
       <Verdict d={d} />
+      {d.of.one === 'rule' && <Vocabulary problems={d.check.problems} />}
     </section>
   )
 }
@@ -382,7 +384,7 @@ function Verdict({ d }: { d: Edited }) {
                     Ln {p.line}, Col {p.column}
                   </b>
                 )}{' '}
-                {sentenceOf(p.message)}
+                {sentenceOf(d.of.one === 'rule' ? withoutBadGuess(p.message) : p.message)}
               </li>
             ))}
           </ul>

@@ -33,7 +33,7 @@ export function Case({ id }: { id: string }) {
   return (
     <main class="main case-page case-docked" id="main" tabIndex={-1}>
       <div class="head">
-        <a class="link sm" href="/cases">
+        <a class="link sm" href="/inbox">
           Inbox
         </a>
         <span class="muted sm ell">{current}</span>

@@ -9,14 +9,12 @@ type OnFiles = (files: File[]) => void
 const isDemo = () => !!catalogue.value?.overview.demo
 
 /** Accepts files that are dropped anywhere in the window. Returns whether files are being dragged over it. */
-export function useDrop(enabled: boolean, onFiles: OnFiles) {
+export function useDrop(onFiles: OnFiles) {
   const [isDragging, setDragging] = useState(false)
   useEffect(() => {
-    if (!enabled) return
     const listening = new AbortController()
     const handle = (e: DragEvent) => {
-      // A form that takes files itself has prevented the default already.
-      const isOurs = !e.defaultPrevented && !!e.dataTransfer?.types.includes('Files')
+      const isOurs = !!e.dataTransfer?.types.includes('Files')
       setDragging(isOurs && e.type === 'dragover')
       if (!isOurs) return
       e.preventDefault() // or the browser would open the file
@@ -24,7 +22,7 @@ export function useDrop(enabled: boolean, onFiles: OnFiles) {
     }
     for (const type of ['dragover', 'dragleave', 'drop'] as const) addEventListener(type, handle, listening)
     return () => listening.abort()
-  }, [enabled])
+  }, [])
   return isDragging
 }
 

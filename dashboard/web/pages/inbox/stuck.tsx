@@ -1,10 +1,11 @@
-// Stuck orders: what each operations rule has found, and how many orders wait between two stages.
+// Stuck orders: what each operations rule has found.
 import { useEffect, useState } from 'preact/hooks'
 import type * as api from 'weir/api'
 import { query } from '../../api.js'
 import * as f from '../../format.js'
 import { h } from '../../html.js'
-import { tell, undoLast, useKeys } from '../../notice.js'
+import { Icon } from '../../icons.js'
+import { tell } from '../../notice.js'
 import { Asked, Dialog, State, sentenceOf } from '../../parts.js'
 import { route } from '../../router.js'
 import { plural } from '../../say.js'
@@ -12,10 +13,11 @@ import { hasRole } from '../../session.js'
 import { changes, send } from '../../ui/cases/decide.js'
 import { hasCases, stuck } from '../../ui/inbox.js'
 import { Item } from '../../ui/items.js'
-import { lazy } from '../../ui/lazy.js'
 import { MatchList, WAITING } from '../../ui/matches.js'
 
-const Between = lazy(() => import('./between.js').then(m => m.Between))
+const MAX_EXPORTED = 500 // the limit of GET /v1/alerts
+
+const filterOf = (row: api.RuleFindings) => ({ rule: row.rule, ...WAITING, sort: 'risk' })
 
 const countOf = (row: api.RuleFindings) =>
   row.orders ? plural(row.orders, 'order') : plural(row.alerts, 'match', 'matches')
@@ -26,56 +28,42 @@ export function useStuck() {
   return stuck.value.data?.findings ?? []
 }
 
+/** Lists the orders of each rule, or of the one in the address. */
 export function Stuck() {
-  useKeys({ u: undoLast, z: undoLast })
   const all = useStuck()
   const chosen = all.find(row => row.rule === route.value.params.get('rule'))
+  const shown = chosen ? [chosen] : all
+  const size = shown.length > 1 ? 20 : 50
   return (
-    <main class="main" id="main" tabIndex={-1}>
-      <div class="head">
-        <h1>Stuck orders</h1>
-        {chosen && all.length > 1 && (
-          <a class="link sm" href="/stuck">
-            Show all
-          </a>
-        )}
+    <Asked of={hasCases.value ? stuck.value : { data: true }}>
+      <div class="inbox-detail">
+        {shown.map(row => (
+          <section key={row.rule} class="panel" aria-label={row.title}>
+            <ul>
+              <StuckItem of={row} isListed />
+            </ul>
+            <MatchList key={size} filter={filterOf(row)} size={size} />
+          </section>
+        ))}
+        {all.length === 0 && <State icon="check" title="No rule has found a stuck order" />}
+        <p class="sm muted">
+          Rules report live orders that are late, or have a payment problem.{' '}
+          <a class="link" href="/reports/delivery">
+            Delivery
+          </a>{' '}
+          counts all orders that are waiting, including imported ones.
+        </p>
       </div>
-      {hasCases.value && (
-        <Asked of={stuck.value}>
-          {(chosen ? [chosen] : all).map(row => (
-            <section key={row.rule} class="panel inbox-stuck" aria-label={row.title}>
-              <ul>
-                <StuckItem of={row} />
-              </ul>
-              <MatchList
-                key={chosen?.rule}
-                filter={{ rule: row.rule, ...WAITING, sort: 'risk' }}
-                size={chosen ? 50 : 5}
-              />
-            </section>
-          ))}
-          {all.length === 0 && (
-            <section class="panel pad inbox-stuck">
-              <State icon="inbox" title="No rule has found a stuck order">
-                Rules watch live orders for late parcels and payment problems. Imported orders only count below.
-              </State>
-            </section>
-          )}
-        </Asked>
-      )}
-      <div class="grid inbox-stuck">
-        <Between />
-      </div>
-    </main>
+    </Asked>
   )
 }
 
-/** `hasLink` adds the button that lists the orders. */
-export function StuckItem({ of: row, hasLink }: { of: api.RuleFindings; hasLink?: boolean }) {
+/** `isListed` means that the rule's orders follow. */
+export function StuckItem({ of: row, isListed }: { of: api.RuleFindings; isListed?: boolean }) {
   // A copy, so that the dialog closes only what the user saw.
   const [closing, setClosing] = useState<api.RuleFindings | null>(null)
   const leftOut = !row.money?.unknown && row.money?.orders_left_out
-  const href = '/stuck?' + query({ rule: row.rule })
+  const href = '/inbox?' + query({ show: 'stuck', rule: row.rule })
   return (
     <Item
       severity={row.severity}
@@ -85,7 +73,17 @@ export function StuckItem({ of: row, hasLink }: { of: api.RuleFindings; hasLink?
       figure={f.exact(row.money)}
       note={`since ${f.stamp(Date.parse(row.oldest), 0)}${leftOut ? ', without ' + plural(leftOut, 'order') : ''}`}
     >
-      {hasLink && (
+      {isListed ? (
+        <a
+          class="btn s"
+          download
+          href={'/v1/alerts?' + query({ ...filterOf(row), limit: MAX_EXPORTED, format: 'csv' })}
+        >
+          <Icon name="save" size="12" />
+          {row.alerts > MAX_EXPORTED ? `CSV of the largest ${MAX_EXPORTED}` : 'CSV'}
+          <span class="sr">: {row.title}</span>
+        </a>
+      ) : (
         <a class="btn s" href={href}>
           Show orders<span class="sr">: {row.title}</span>
         </a>

@@ -230,7 +230,7 @@ function Rules({ of: { rules, all, from, to: until } }: { of: api.Ledger }) {
       </div>
       {omitted.length > 0 && (
         <p class="sm">
-          <a class="link" href={'/ledger?' + query({ from, to: until })}>
+          <a class="link" href={'/rules?' + query({ from, to: until })}>
             Results has {plural(omitted.length, 'more rule')}
             {changes > 0 && `, including ${f.number(changes)} to change`}.
           </a>

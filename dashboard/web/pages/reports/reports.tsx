@@ -12,7 +12,7 @@ import { Controls, addressWith } from '../../ui/metric/controls.js'
 import { pageParams, useCatalogue, watermarkOf } from '../../ui/metric/load.js'
 import type { Catalogue } from '../../ui/metric/load.js'
 import { periodOf } from '../../ui/metric/period.js'
-import { viewIn } from '../../ui/metric/view.js'
+import { viewIn, whereParam } from '../../ui/metric/view.js'
 import type { Metric } from '../../ui/metric/view.js'
 import { REPORTS } from './declarations.js'
 import type { Report } from './declarations.js'
@@ -20,6 +20,7 @@ import { NEEDS, available } from './measures.js'
 import type { Has, Measure, Need } from './measures.js'
 import { Statement, Tile, UnpaidOrders, bridge, useTotals } from './totals.js'
 
+const Between = lazy(() => import('./between.js').then(m => m.Between))
 const Chart = lazy(() => import('./chart.js').then(m => m.Chart))
 const Cohorts = lazy(() => import('./cohorts.js').then(m => m.Cohorts))
 const SplitTable = lazy(() => import('./split.js').then(m => m.SplitTable))
@@ -114,6 +115,7 @@ function One({ report, catalogue, has }: { report: Report; catalogue: Catalogue;
       <div class="grid">
         {current && <Chart scope={scope} of={current} span={lines ? 7 : 12} warnings={said} carry={carry} />}
         {lines && <Statement scope={scope} lines={lines} totals={totals} />}
+        {report === REPORTS.delivery && <Between where={whereParam(view.where)} />}
         {report.cohorts && <Cohorts scope={scope} said={said} />}
         {report.splits
           .filter(split => available([split.columns[0]], has).length)

@@ -4,8 +4,8 @@ import { useLive } from '../../api.js'
 import { age, number, percentText, stamp } from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
-import { Asked, Panel, Pill } from '../../parts.js'
-import { to } from '../../router.js'
+import { Asked, Dialog, Panel, Pill } from '../../parts.js'
+import { set, to } from '../../router.js'
 import { plural, sentence } from '../../say.js'
 
 type Answer = Omit<ReturnType<typeof useLive>, 'data'> & { data: api.Findings | null }
@@ -94,7 +94,7 @@ export function Warnings({ of }: { of: Answer }) {
         <div class="strip warn panel">
           <Icon name="eye" size="14" />
           <span>{plural(blind, 'rule')} can’t fire on the events that arrive.</span>
-          <button class="btn s" onClick={() => document.getElementById('p-coverage')?.scrollIntoView()}>
+          <button class="btn s" onClick={() => set({ coverage: '1' })}>
             Show what’s missing
           </button>
         </div>
@@ -158,7 +158,7 @@ function needText(missing: api.Missing, rules: api.RuleCoverage[]) {
 }
 
 /** Lists the providers, the kinds of fraud, and each missing field or event with the rules that need it. */
-export function Coverage({ of }: { of: Answer }) {
+export function Coverage({ of, onClose }: { of: Answer; onClose: () => void }) {
   const needs = new Map<string, { missing: api.Missing; rules: api.RuleCoverage[] }>()
   for (const r of of.data?.rules.filter(r => r.status !== 'sees') ?? []) {
     for (const missing of r.missing) {
@@ -166,42 +166,40 @@ export function Coverage({ of }: { of: Answer }) {
     }
   }
   return (
-    <div class="grid coverage-below">
-      <Panel id="p-coverage" title="Coverage" what="what the rules lack, and how to get it" span={12}>
-        <Asked of={of} height={80}>
-          <ul class="coverage-list">
-            {of.data?.providers.map(p => (
-              <li key={p.name}>
-                <p>
-                  <b class="b">{nameOf(p)}</b> <Pill of={PROVIDER_STATUS[p.status]} />{' '}
-                  <span class="muted sm">
-                    {p.last_event_at && `last event ${time(p.last_event_at)}`}
-                    {p.usual_gap_seconds > 0 && `, usually quiet for up to ${age(p.usual_gap_seconds)}`}
-                  </span>
+    <Dialog title="Coverage" onClose={onClose} wide>
+      <Asked of={of} height={80}>
+        <ul class="coverage-list">
+          {of.data?.providers.map(p => (
+            <li key={p.name}>
+              <p>
+                <b class="b">{nameOf(p)}</b> <Pill of={PROVIDER_STATUS[p.status]} />{' '}
+                <span class="muted sm">
+                  {p.last_event_at && `last event ${time(p.last_event_at)}`}
+                  {p.usual_gap_seconds > 0 && `, usually quiet for up to ${age(p.usual_gap_seconds)}`}
+                </span>
+              </p>
+              {p.fix && <p>{p.fix}</p>}
+            </li>
+          ))}
+          {!!of.data?.fraud?.length && <Fraud of={of.data.fraud} />}
+          {[...needs.values()]
+            .sort((a, b) => countBlind(b.rules) - countBlind(a.rules) || b.rules.length - a.rules.length)
+            .map(({ missing, rules }) => (
+              <li key={missing.name}>
+                <Fixes of={missing} note={needText(missing, rules)} />
+                <p class="coverage-rules sm">
+                  {rules.map(r => (
+                    <a key={r.id} class="link" href={to('rules', r.id)}>
+                      {r.id}
+                    </a>
+                  ))}
                 </p>
-                {p.fix && <p>{p.fix}</p>}
               </li>
             ))}
-            {!!of.data?.fraud?.length && <Fraud of={of.data.fraud} />}
-            {[...needs.values()]
-              .sort((a, b) => countBlind(b.rules) - countBlind(a.rules) || b.rules.length - a.rules.length)
-              .map(({ missing, rules }) => (
-                <li key={missing.name}>
-                  <Fixes of={missing} note={needText(missing, rules)} />
-                  <p class="coverage-rules sm">
-                    {rules.map(r => (
-                      <a key={r.id} class="link" href={to('rules', r.id)}>
-                        {r.id}
-                      </a>
-                    ))}
-                  </p>
-                </li>
-              ))}
-          </ul>
-          {of.data && <Sample of={of.data} />}
-        </Asked>
-      </Panel>
-    </div>
+        </ul>
+        {of.data && <Sample of={of.data} />}
+      </Asked>
+    </Dialog>
   )
 }
 

@@ -5,12 +5,12 @@ import { query, useLive } from '../../api.js'
 import { day, number } from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
-import { Asked, Pill } from '../../parts.js'
+import { Asked, State } from '../../parts.js'
 import { route, set, to } from '../../router.js'
-import { RULE_STATE, plural, prose, sentence } from '../../say.js'
+import { plural, prose, sentence } from '../../say.js'
 import { Days } from '../../ui/ledger/days.js'
 import { Advice, Amount, Figure, Precision, goodShare, gotThrough } from '../../ui/ledger/figures.js'
-import { needsChange, prevented } from '../../ui/ledger/figures.js'
+import { percentOf, prevented, sumText } from '../../ui/ledger/figures.js'
 import { Prevented } from '../../ui/ledger/prevented.js'
 import { hasRole } from '../../session.js'
 
@@ -50,11 +50,7 @@ function Frame({ of, render }: { of: Loaded; render: (ledger: api.Ledger) => Com
           </p>
         )}
         <span class="sp" />
-        {!rule && hasRole('analyst') && (
-          <a class="btn s" href="/learn?upload=1">
-            Upload outcomes
-          </a>
-        )}
+        {!rule && ledger && (hasResults(ledger.all) || ledger.orders.fraud > 0) && <Upload />}
         <label class="btn s pick">
           <span class="sr">Period of the results</span>
           <select value={isCustom ? 'custom' : from} onChange={e => set({ from: e.currentTarget.value, to: '' })}>
@@ -66,22 +62,12 @@ function Frame({ of, render }: { of: Loaded; render: (ledger: api.Ledger) => Com
           <Icon name="down" size="12" />
         </label>
       </header>
-      {ledger ? (
-        <Asked of={answer}>
-          {render(ledger)}
-          <footer>
-            <p>
-              Precision is the share of matches that were fraud, with its 95% interval in brackets. It is only a range,
-              such as “24% to 65%”, if some matches were prevented: nobody knows whether those were fraud.
-            </p>
-            <p>{prose([ledger.maturity.text, ...ledger.notes.map(note => note.text)].join(' '))}</p>
-          </footer>
+      <div class="body">
+        <Asked of={answer} height={90}>
+          {ledger && render(ledger)}
         </Asked>
-      ) : (
-        <div class="body">
-          <Asked of={answer} height={90} />
-        </div>
-      )}
+      </div>
+      {!!ledger?.notes.length && <footer>{prose(ledger.notes.map(note => note.text).join(' '))}</footer>}
     </section>
   )
 }
@@ -97,9 +83,11 @@ interface FiguresProps {
 /** Shows an account's four main figures. The second differs between one rule and all. */
 function Figures({ of, ledger, name, sum, note }: FiguresProps) {
   const share = goodShare(of, ledger)
+  const { fraud } = ledger.orders
+  const stopped = of.stopped.orders > 0 ? `, ${percentOf(of.stopped.orders / fraud)} of fraudulent ones` : ''
   return (
     <dl class="kpis">
-      <Figure name="Fraud stopped" note={plural(of.stopped.orders, 'order')}>
+      <Figure name="Fraud stopped" note={plural(of.stopped.orders, 'order') + stopped}>
         <Amount of={of.stopped} />
       </Figure>
       <Figure name={name} note={plural(sum.orders, 'order') + note}>
@@ -121,27 +109,72 @@ function Figures({ of, ledger, name, sum, note }: FiguresProps) {
 export const LedgerOfAll = ({ of }: { of: Loaded }) => <Frame of={of} render={ledger => <All ledger={ledger} />} />
 
 function All({ ledger }: { ledger: api.Ledger }) {
-  const { all, rules } = ledger
+  const { all, orders } = ledger
+  if (!hasResults(all) && !orders.fraud) return <Nothing matched={all.matched} ledger={ledger} />
   return (
     <>
-      <div class="body">
-        <Figures
-          of={all}
-          ledger={ledger}
-          name="Fraud that got through"
-          sum={gotThrough(all)}
-          note={`, ${number(all.missed.orders)} of them unmatched`}
-        />
+      <Figures
+        of={all}
+        ledger={ledger}
+        name="Fraud that got through"
+        sum={gotThrough(all)}
+        note={`, ${number(all.missed.orders)} of them unmatched`}
+      />
+      <More account={all} of={ledger}>
         <Fraud of={ledger} />
         <Prevented of={all} />
-      </div>
-      <Lines rules={rules.filter(r => r.matched > 0).sort(weakFirst)} />
-      {rules.some(r => r.matched > 0 && r.state === 'shadow') && (
-        <p class="sm muted pad">Rules in shadow are on trial. They bother nobody, and the totals leave them out.</p>
-      )}
+        <Days days={all.days ?? []} below={gotThrough} belowWords="got through" />
+      </More>
     </>
   )
 }
+
+/** Reports whether any of an account's figures has a value. */
+const hasResults = (of: api.LedgerAccount) => of.matched > of.pending.orders || of.missed.orders > 0
+
+/** Stands in for figures that would all be dashes, and offers the one step that fills them. */
+function Nothing({ matched, ledger }: { matched: number; ledger: api.Ledger }) {
+  if (!ledger.orders.total) {
+    const connect = hasRole('admin') && (
+      <a class="btn s" href="/connect">
+        Connect your shop
+      </a>
+    )
+    return (
+      <State icon="inbox" title="No results yet" action={connect}>
+        Rules judge live orders, and this period has none.
+      </State>
+    )
+  }
+  return (
+    <State icon="clock" title={matched ? 'No outcomes yet' : 'No matches yet'} action={<Upload />}>
+      {number(matched)} of {plural(ledger.orders.total, 'order')} matched. Results appear once disputes, decided cases
+      or your own list of chargebacks show which were fraud.
+    </State>
+  )
+}
+
+const Upload = () =>
+  hasRole('analyst') ? (
+    <a class="btn s" href="/learn?upload=1">
+      Upload outcomes
+    </a>
+  ) : null
+
+/** Keeps details, and the explanation of the figures, behind one line. */
+const More = (props: { account: api.LedgerAccount; of: api.Ledger; children?: ComponentChildren }) => (
+  <details class="ledger-more">
+    <summary class="sm">
+      {prevented(props.account).orders > 0 && `Also prevented: ${sumText(prevented(props.account))}. `}Details
+    </summary>
+    {props.children}
+    <p class="sm muted">
+      Precision is the share of matches that were fraud, with its 95% interval in brackets. It is only a range, such as
+      “24% to 65%”, if some matches were prevented: nobody knows whether those were fraud.{' '}
+      {prose(props.of.maturity.text)}
+    </p>
+  </details>
+)
 
 /** Accounts for all orders whose outcome is fraud, since the figures leave out those that cost nothing. */
 function Fraud({ of: { orders, all } }: { of: api.Ledger }) {
@@ -156,91 +189,21 @@ function Fraud({ of: { orders, all } }: { of: api.Ledger }) {
   )
 }
 
-/** Puts live rules first; among them, those that need a change, and then those that matched the most good orders. */
-const weakFirst = (a: api.LedgerRule, b: api.LedgerRule) =>
-  Number(b.state === 'live') - Number(a.state === 'live') ||
-  Number(needsChange(b)) - Number(needsChange(a)) ||
-  b.good.orders - a.good.orders
-
-function Lines({ rules }: { rules: api.LedgerRule[] }) {
-  if (!rules.length) return null
-  const count = (n: number) => <td class="r hide-s">{n ? number(n) : '–'}</td>
-  const money = (s: api.LedgerSum, hide = ' hide-s') => (
-    <td class={'r' + hide}>
-      <Amount of={s} /> {s.orders > 0 && <small class="muted hide-s">({number(s.orders)})</small>}
-    </td>
-  )
-  return (
-    <div class="scroll">
-      <table class="tbl">
-        <thead>
-          <tr>
-            <th>Rule</th>
-            <th class="r hide-s">Matched</th>
-            <th class="r">Stopped</th>
-            <th class="r hide-s" title="Held, blocked, cancelled, or failed a challenge. Not counted as savings">
-              Prevented
-            </th>
-            <th class="r hide-s" title="Fraud that the rule matched, but that went through anyway">
-              Got through
-            </th>
-            <th class="r hide-s" title="Fraud that the rule matched, but that ended anyway, such as by a decline">
-              Failed anyway
-            </th>
-            <th class="r hide-s">Good orders matched</th>
-            <th class="r hide-s" title="Other matched orders without an outcome">
-              Pending
-            </th>
-            <th class="r">Precision</th>
-            <th class="r hide-s">Advice</th>
-          </tr>
-        </thead>
-        <tbody>
-          {rules.map(r => (
-            <tr key={r.id}>
-              <td class="name">
-                <a class="plain b" href={to('rules', r.id)}>
-                  {r.title || sentence(r.id)}
-                </a>{' '}
-                {r.state !== 'live' && <Pill of={RULE_STATE[r.state as 'live'] ?? ['', sentence(r.state)]} />}
-              </td>
-              {count(r.matched)}
-              {money(r.stopped, '')}
-              {money(prevented(r))}
-              {money(r.flagged)}
-              {count(r.failed.orders)}
-              {money(r.good)}
-              {count(r.pending.orders)}
-              <td class="r">
-                <Precision of={r} />
-              </td>
-              <td class="r hide-s">
-                <Advice of={r} />
-              </td>
-            </tr>
-          ))}
-        </tbody>
-      </table>
-    </div>
-  )
-}
-
 export const LedgerOfRule = ({ id }: { id: string }) => (
   <Frame
     of={useLedger(id)}
-    render={ledger => (
-      <div class="body">
-        {ledger.rules[0] ? (
-          <Details r={ledger.rules[0]} ledger={ledger} />
-        ) : (
-          <p class="muted">This rule judged no orders in this period.</p>
-        )}
-      </div>
-    )}
+    render={ledger =>
+      ledger.rules[0] ? (
+        <Details r={ledger.rules[0]} ledger={ledger} />
+      ) : (
+        <p class="muted">This rule judged no orders in this period.</p>
+      )
+    }
   />
 )
 
 function Details({ r, ledger }: { r: api.LedgerRule; ledger: api.Ledger }) {
+  if (!hasResults(r)) return <Nothing matched={r.matched} ledger={ledger} />
   const line = (text: string, s: api.LedgerSum) =>
     s.orders > 0 && (
       <li>
@@ -250,7 +213,6 @@ function Details({ r, ledger }: { r: api.LedgerRule; ledger: api.Ledger }) {
   return (
     <>
       <Figures of={r} ledger={ledger} name="Matched fraud that got through" sum={r.flagged} note="" />
-      <Prevented of={r} />
       <ul class="ledger-notes sm">
         <li>
           <Advice of={r} />. {r.advice.why}
@@ -264,22 +226,11 @@ function Details({ r, ledger }: { r: api.LedgerRule; ledger: api.Ledger }) {
           <Days days={r.days} below={d => d.flagged} belowWords="matched, but got through" />
         </div>
       )}
+      <More account={r} of={ledger}>
+        <Prevented of={r} />
+      </More>
     </>
   )
-}
-
-/** Says what a rule's matches led to at checkout. Such orders often send no events, and so open no case. */
-export function AtCheckout({ of, id }: { of: Loaded; id: string }) {
-  const r = of.ledger?.rules.find(r => r.id === id && r.state === 'live')
-  const text = [
-    r?.blocked.orders && `${plural(r.blocked.orders, 'match', 'matches')} blocked at checkout`,
-    r?.challenged.orders && plural(r.challenged.orders, 'failed challenge'),
-  ].filter(Boolean)
-  return text.length > 0 ? (
-    <small class="block muted w4" title="In the period of Results, without those proven to be fraud">
-      {text.join(', ')}
-    </small>
-  ) : null
 }
 
 /** Warns of each rule whose share of matches has jumped. */

@@ -14,7 +14,7 @@ export function Models({ of }: { of?: api.Model[] }) {
   if (!of?.length) return null
   const opened = of.find(m => m.name === name)
   return (
-    <div class="grid coverage-below">
+    <div class="grid rule-models">
       <Panel id="p-models" title="Models" span={12}>
         <Listing titles={['Model', ['Size', 'hide-s'], 'Read by', ['Changed', 'hide-s']]}>
           {of.map(m => (

@@ -1,50 +1,32 @@
 // Shows what the rule in the editor would have matched in the past 14 days, and the curve of its threshold.
 import type * as api from 'weir/api'
-import { day, durationText, exact, number, percentText } from '../../format.js'
+import { day, durationText, exact, number } from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
-import { Panel, Pill, sentenceOf } from '../../parts.js'
+import { sentenceOf } from '../../parts.js'
 import { to } from '../../router.js'
 import { plural } from '../../say.js'
-import type { Edited } from '../../ui/definition.js'
-import { hasRole } from '../../session.js'
-import { useSweep, type Sweep } from './sweep.js'
+import type { Sweep } from './sweep.js'
 
 const DAYS = 14
 
-export function Preview({ d, caseId }: { d: Edited; caseId?: string }) {
-  const sweep = useSweep(d, caseId)
-  if (!hasRole('analyst') || !d.text) return null
-  const { result, step, current, on, running, error } = sweep
-  const share = running?.total ? ' ' + percentText(Math.min(0.99, running.events / running.total), 0) : ''
-  let status = ['info', 'Running' + share, 'refresh']
-  if (current) status = ['good', 'Up to date', 'check']
-  else if (sweep.invalid) status = ['warn', 'Rule is invalid', 'warn']
-  const controls = (
-    <>
-      {(on || current) && <Pill of={status} />}
-      {!current && (
-        <button class="btn s" onClick={() => sweep.setOn(!on)}>
-          {on ? 'Stop' : 'Preview'}
-        </button>
-      )}
-    </>
-  )
+export function Preview({ sweep, hasCase }: { sweep: Sweep; hasCase: boolean }) {
+  const { result, step, on, error } = sweep
   return (
-    <Panel id="p-preview" title={`The past ${DAYS} days`} span={12} controls={controls}>
+    <>
       {error && (
         <p class="warn sm" role="alert">
-          Couldn’t preview the rule. {sentenceOf(error)}
+          Couldn’t run the backtest. {sentenceOf(error)}
         </p>
       )}
       {result && step ? (
-        <Results sweep={sweep} r={result} step={step} hasCase={!!caseId} />
+        <Results sweep={sweep} r={result} step={step} hasCase={hasCase} />
       ) : (
         <p class={'muted sm' + (on ? ' preview-waiting' : '')}>
           Replays past events to show what this rule would have caught, and how that depends on its threshold.
         </p>
       )}
-    </Panel>
+    </>
   )
 }
 
@@ -64,9 +46,10 @@ function Results({
   const worth = (o: api.PreviewOrders) =>
     money(o) + (o.left_out > 0 && o.left_out < o.orders ? ` and ${number(o.left_out)} of unknown value` : '')
   const matched = step.fraud.orders + step.good.orders + step.unknown.orders
+  const isWorthIt = step.new_fraud > 0 && step.new_fraud >= step.good_customers
   const date = (time: string) => day(Date.parse(time))
   const notes = [
-    sweep.partial && `The preview stopped at its ${sweep.partial}, so later events are missing.`,
+    sweep.partial && `The backtest stopped at its ${sweep.partial}, so later events are missing.`,
     r.days < DAYS - 1 &&
       `Kafka has orders for ${r.days < 1 ? 'less than a day' : `only ${number(r.days, 1)} of the ${DAYS} days`}.`,
     r.warm_from && 'The rule’s window reaches back before the oldest event, so it may match more than shown.',
@@ -106,11 +89,11 @@ function Results({
         </div>
       </dl>
       {matched > 0 && (
-        <p class={'preview-adds' + (step.added.orders ? ' caught' : '')}>
-          <Icon name={step.added.orders ? 'plus' : 'flat'} size="14" />
+        <p class={'preview-adds' + (isWorthIt ? ' caught' : '')}>
+          <Icon name={isWorthIt ? 'plus' : step.added.orders ? 'warn' : 'flat'} size="14" />
           {step.added.orders
             ? `It adds ${plural(step.added.orders, 'order')} (${worth(step.added)}) to the cases of your live rules` +
-              (step.new_fraud ? `, ${number(step.new_fraud)} of them known as fraud.` : '.')
+              `, ${step.new_fraud ? number(step.new_fraud) : 'none'} of them known as fraud.`
             : 'It adds nothing to your live rules: every order that it matches is already in a case.'}
         </p>
       )}

@@ -8,7 +8,7 @@ import { Asked, Dialog, Panel, Pill, State, sentenceOf } from '../../parts.js'
 import { catalogue } from '../../store.js'
 import { Locked, Problem, ReadOnly } from '../../ui/settings/fields.js'
 import { type Settings, useAction, useSettings } from '../../ui/settings/settings.js'
-import { EVENTS, FORMATS, ReceiverDialog } from './receiver.js'
+import { EVENTS, FORMATS, ReceiverDialog, inFormWords } from './receiver.js'
 
 export function Notifications() {
   const settings = useSettings()
@@ -59,11 +59,12 @@ function Receiver({ of: r, settings, onEdit }: { of: api.ReceiverSettings; setti
   const action = useAction()
   const [isRemoving, setRemoving] = useState(false)
   const path = '/receivers/' + r.name
+  const said = (reply?: string) => sentenceOf(r.locked ? reply : inFormWords(reply))
   const test = () =>
     action.run(async () => {
       const result: api.ReceiverTest = await settings.send('POST', path + '/test')
       if (result.accepted) tell(`Sent a test to ${r.name}`)
-      else tell(`The test didn’t arrive. ${sentenceOf(result.reply)}`, { bad: true })
+      else tell(`The test didn’t arrive. ${said(result.reply)}`, { bad: true })
     })
   const remove = () => {
     setRemoving(false)
@@ -87,7 +88,7 @@ function Receiver({ of: r, settings, onEdit }: { of: api.ReceiverSettings; setti
           By {FORMATS[r.format] ?? r.format} to {r.to?.join(', ') || r.address}
         </span>
         <Locked by={r.locked} />
-        <Problem text={action.problem || sentenceOf(r.problem)} />
+        <Problem text={action.problem || said(r.problem)} />
       </div>
       <div class="row">
         {!settings.now!.read_only && (

@@ -22,6 +22,10 @@ const SECURITY = {
 }
 const KEPT = 'Stored. Leave it empty to keep it'
 
+/** Rewrites a reply for people who choose the encryption from the form's menu, and never see a URL. */
+export const inFormWords = (reply = '') =>
+  reply.replace(/choose TLS \(smtps:.*insecure:\/\/\)/, 'under Encryption, choose TLS or None')
+
 type Draft = Partial<api.ReceiverSettings>
 type Read = (name: string) => string
 
@@ -78,7 +82,7 @@ export function ReceiverDialog({ of, settings, onClose }: { of: Draft; settings:
     })
     setName(id)
     const result: api.ReceiverTest = await settings.send('POST', `/receivers/${id}/test`)
-    if (!result.accepted) throw new Error(`saved, but the test didn’t arrive: ${result.reply}`)
+    if (!result.accepted) throw new Error(`saved, but the test didn’t arrive: ${inFormWords(result.reply)}`)
     tell(`Saved ${id}, and sent it a test`)
     onClose()
   })

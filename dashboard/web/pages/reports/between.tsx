@@ -4,11 +4,10 @@ import { query, useLive } from '../../api.js'
 import * as f from '../../format.js'
 import { h } from '../../html.js'
 import { Icon } from '../../icons.js'
-import { Asked, Panel, State } from '../../parts.js'
-import { facts } from '../../range.js'
+import { Asked, Panel } from '../../parts.js'
 import { shop } from '../../shop.js'
 import { catalogue } from '../../store.js'
-import { Count } from '../../time.js'
+import { Behind } from '../../ui/notes.js'
 
 const WAITS = [
   { name: 'unpaid', word: 'Not paid', icon: 'card', where: 'paid:false,dispatched:false', needs: ['payments'] },
@@ -40,13 +39,12 @@ const RECEIVED =
   query({ value: ['dispatches=count(if dispatched:true)', 'deliveries=count(if delivered:true)'] })
 
 /** Counts orders of any date. That includes imported ones, which no rule sees. */
-export function Between() {
-  const { last_order } = facts.value ?? {}
+export function Between({ where }: { where: string[] }) {
   const { rates: converts, base_currency: base } = shop.value
   const value = WAITS.flatMap(w => [`${w.name}=count(if ${w.where})`, `${w.name}_value=sum(total if ${w.where})`])
-  const path = '/v1/facts/orders?' + query({ value, convert: converts })
-  const answer = useLive(last_order ? path : null)
-  const received = useLive(last_order ? RECEIVED : null)
+  const path = '/v1/facts/orders?' + query({ value, where, convert: converts })
+  const answer = useLive(path)
+  const received = useLive(RECEIVED)
   const { dispatches, deliveries } = received.data?.rows[0]?.values ?? {}
   const has: Record<string, boolean> = {
     payments: shop.value.payments,
@@ -62,6 +60,8 @@ export function Between() {
     const amount = own ? own[w.name + '_value'] : 0
     return { ...w, n, amount, isPart: n > Number(own?.[w.name] ?? 0), missing: w.needs.find(need => !has[need]) }
   })
+  const ordersOf = (stage: string) =>
+    '/orders?' + query({ source: 'facts', table: 'orders', where: [...stage.split(','), ...where] })
   const table = () => ({
     name: 'between-stages',
     warnings,
@@ -76,42 +76,35 @@ export function Between() {
     <Panel
       id="p-between"
       title="Between stages"
-      what="all orders of any date, late or not"
+      what="orders of any date, late or not"
       span={12}
       footer={warnings.join(' ')}
       of={[{ ready: !!answer.data }]}
       table={table}
     >
-      {last_order ? (
-        <Asked of={received.data ? answer : received}>
-          <ul class="waits">
-            {list.map(w => (
-              <li key={w.name}>
-                <Icon name={w.icon} />
-                <span>{w.word}</span>
-                {w.missing ? (
-                  <span class="sm muted">no {w.missing} received</span>
-                ) : (
-                  <span class="col r">
-                    <b class="b">
-                      <Count
-                        n={w.n}
-                        href={'/orders?' + query({ source: 'facts', table: 'orders', where: w.where.split(',') })}
-                      />
-                    </b>
-                    <span class="sm muted">
-                      {f.moneyText(w.amount, code, exponent)}
-                      {w.isPart && ` (${code} only)`}
-                    </span>
+      <Asked of={received.data ? answer : received}>
+        <ul class="waits">
+          {list.map(w => (
+            <li key={w.name}>
+              <Icon name={w.icon} />
+              <span>{w.word}</span>
+              {w.missing ? (
+                <span class="sm muted">no {w.missing} received</span>
+              ) : (
+                <span class="col r">
+                  <b class="b">
+                    <Behind href={w.n > 0 && ordersOf(w.where)}>{f.number(w.n)}</Behind>
+                  </b>
+                  <span class="sm muted">
+                    {f.moneyText(w.amount, code, exponent)}
+                    {w.isPart && ` (${code} only)`}
                   </span>
-                )}
-              </li>
-            ))}
-          </ul>
-        </Asked>
-      ) : (
-        <State icon="inbox" title={facts.value ? 'No stored orders' : 'Couldn’t load the stored orders'} />
-      )}
+                </span>
+              )}
+            </li>
+          ))}
+        </ul>
+      </Asked>
     </Panel>
   )
 }

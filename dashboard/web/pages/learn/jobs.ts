@@ -1,5 +1,5 @@
 // Starts the jobs that learn from outcomes.
-import { ask } from '../api.js'
+import { ask } from '../../api.js'
 
 export type Kind = 'suggest' | 'train'
 

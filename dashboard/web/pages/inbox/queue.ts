@@ -9,6 +9,15 @@ import { changes } from '../../ui/cases/decide.js'
 export const PAGE = 100
 export const MAX_ROWS = 500
 
+export const KINDS = {
+  all: 'All',
+  incidents: 'Incidents',
+  cases: 'Cases',
+  stuck: 'Stuck orders',
+  suggestions: 'Suggestions',
+}
+export type Kind = keyof typeof KINDS
+
 export const TABS = { open: 'Open', mine: 'Mine', snoozed: 'Snoozed', closed: 'Closed' }
 export type Tab = keyof typeof TABS
 
@@ -32,30 +41,32 @@ export const FILTERS = {
 export function viewOf(params: URLSearchParams) {
   const among = <T extends object>(name: string, known: T) =>
     Object.keys(known).find(key => key === params.get(name)) as keyof T | undefined
-  const tab = among('tab', TABS) ?? 'open'
+  const kind = among('show', KINDS) ?? 'all'
+  const isCases = kind === 'cases'
+  const tab = (isCases && among('tab', TABS)) || 'open'
   const narrowed = Object.fromEntries(
-    Object.keys(FILTERS).flatMap(name => (params.get(name) ? [[name, params.get(name)!]] : [])),
+    Object.keys(FILTERS).flatMap(name => (isCases && params.get(name) ? [[name, params.get(name)!]] : [])),
   )
   const status = tab === 'snoozed' ? 'snoozed' : tab === 'closed' ? 'decided' : 'open'
   return {
+    kind,
     tab,
     narrowed,
     filter: { ...narrowed, status, ...(tab === 'mine' && { assignee: me.value || '?' }) },
-    sort: among('sort', SORTS) ?? (tab === 'closed' ? 'decided' : 'money'),
+    sort: isCases ? (among('sort', SORTS) ?? (tab === 'closed' ? 'decided' : 'money')) : 'severity',
     limit: Math.min(MAX_ROWS, Math.max(PAGE, Math.floor(Number(params.get('limit'))) || 0)),
   }
 }
 
 /**
  * Returns the first cases of a list. While it loads more of the same list, it returns the earlier response and that
- * one's `limit`.
+ * one's `limit`. Without a filter, it loads nothing.
  */
-export function useCases(filter: Record<string, string>, limit: number) {
-  const params = { ...filter, limit: String(limit) }
-  const path = '/v1/cases?' + query(params)
-  const asked = useLive(path, { version: changes.value })
+export function useCases(filter: Record<string, string> | null, limit: number) {
+  const list = filter ? query(filter) : ''
+  const asked = useLive(filter && `/v1/cases?${list}&limit=${limit}`, { version: changes.value })
   const last = useRef({ list: '', data: null as api.CaseList | null, limit }).current
-  if (asked.data || last.list !== query(filter)) Object.assign(last, { list: query(filter), data: asked.data, limit })
+  if (asked.data || last.list !== list) Object.assign(last, { list, data: asked.data, limit })
   return { ...asked, data: last.data, limit: last.limit }
 }
 
