@@ -21,6 +21,7 @@ import { live } from './live.mjs'
 import { look } from './look.mjs'
 import { monitors } from './monitors.mjs'
 import { money } from './money.mjs'
+import { moving } from './moving.mjs'
 import { newRule } from './newrule.mjs'
 import { orders } from './orders.mjs'
 import { places } from './places.mjs'
@@ -58,5 +59,5 @@ describe('the dashboard', { concurrency: true }, () => {
   describe('on new shops', { concurrency: 1 }, () =>
     void inOrder(setup, connections, reports, figures, home, storybook))
   describe('on imported and replayed orders', { concurrency: 1 }, () => void inOrder(importing, risk, questions, learn))
-  describe('on the demo and a long history', { concurrency: 1 }, () => void inOrder(demo, hour, history))
+  describe('on the demo and a long history', { concurrency: 1 }, () => void inOrder(demo, hour, history, moving))
 })

@@ -73,8 +73,10 @@ export function explore(at) {
   test('Explore ranks by loss, cuts ranges in the shop’s zone, and quotes commands', async () => {
     const { browser, shop } = at(), page = await open(browser, shop.url + '/explore')
     const got = await page.evaluate(async () => {
-      const [{ rank }, { viewIn }, p, { loadFigures }, { zoneBy }, { curl }] = await Promise.all(
-        ['ui/metric/ranking', 'ui/metric/view', 'ui/metric/period', 'ui/metric/load', 'format', 'ui/curl'].map(m => import(`/${m}.js`)))
+      const [{ rank }, { viewIn }, p, { chartPath, loadFigures }, { zoneBy }, { curl }, { unsaid }] = await Promise.all(
+        ['ui/metric/ranking', 'ui/metric/view', 'ui/metric/period', 'ui/metric/load', 'format', 'ui/curl', 'ui/notes']
+          .map(m => import(`/${m}.js`)))
+      const noRate = codes => `Money in ${codes} is left out where it has no exchange rate.`
       const windows = [['1m', 60, 2], ['1h', 3600, 90], ['1d', 86400, 1095]].map(([name, s, days]) =>
         ({ name, kind: 'tumbling', length_seconds: s, every_seconds: s, kept_seconds: days * 86400 }))
       const view = (name, kind, unit, params = '') => viewIn({ name, kind, unit, labels: [], windows }, new URLSearchParams(params))
@@ -111,6 +113,13 @@ export function explore(at) {
         runningMonth: before('2026-04-10T09:00Z', 'range=month', 'previous'),
         shorterMonth: before('2026-03-31T09:00Z', 'range=month', 'previous'),
         wholeMonth: before('2026-03-10T09:00Z', 'range=last-month', 'previous'),
+        yesterday: span(period('Europe/Paris', '2026-03-30T09:00Z', 'range=yesterday')),
+        runningWeek: before('2026-04-01T09:00Z', 'range=week', 'previous'),
+        weekBeforeLast: before('2026-03-29T09:00Z', 'range=last-week', 'previous'),
+        sliding: [...new Set(['09:00', '09:01'].map(clock =>
+          chartPath(view('orders', 'count', '', 'compare=none'),
+            period('UTC', `2026-03-10T${clock}:30Z`, 'range=1h'))))],
+        rates: unsaid(['USD', 'GBP, USD', 'CHF'].map(noRate), [noRate('CHF')]).join() === noRate('GBP, USD'),
         leapYear: before('2025-03-10T09:00Z', 'range=last-month', 'year'),
         localDay: (zoneBy(() => false, () => 'America/Sao_Paulo'),
           iso(view('orders', 'count', '', 'from=2026-03-02').from)),
@@ -126,6 +135,9 @@ export function explore(at) {
       tooOld: '2025-03-10T00:00 366 × day UTC', likeOverview: '2026-03-03T10:00 168 × 1h undefined', expired: null, prorated: 9 * 60 + 5,
       localDay: '2026-03-02T03:00', oneCountry: ['channel'],
       runningMonth: '2026-02-28T23:00 2026-03-10T10:00', shorterMonth: '2026-01-31T23:00 2026-02-28T23:00',
+      yesterday: '2026-03-28T23:00 23 × 1h undefined', runningWeek: '2026-03-22T23:00 2026-03-25T10:00',
+      weekBeforeLast: '2026-03-08T23:00 2026-03-15T23:00', rates: true,
+      sliding: ['/v1/metrics/orders?window=1m&from=now-3540s%2F1m'],
       wholeMonth: '2025-12-31T23:00 2026-01-31T23:00', leapYear: '2024-01-31T23:00 2024-02-29T23:00',
     })
     const words = execFileSync('sh', ['-c', command.replace('curl', 'printf "%s\\n"')], { env: { WEIR_TOKEN: 't' }, encoding: 'utf8' })

@@ -63,7 +63,7 @@ const BOOKS = {
   'Value not known to be paid': '€45.00', 'Product sales': '€370.00', 'Units sold': '6', 'Parcels shipped': '1',
   'Customers': '5', 'Returning customers': '1', 'Returning rate': '20.0%', 'Lifetime value': '€93.75',
   'Declined orders': '1', 'Recovered orders': '0', 'Recovery rate': '0.0%', 'Recovered sales': '€0.00',
-  'Disputes': '€0.00', 'Disputes closed': '€0.00', 'Value not shipped': '€21.50', 'On-time rate': '–',
+  'Disputes': '€0.00', 'Disputes closed': '€0.00', 'Paid, not shipped, any date': '6', 'On-time rate': '–',
   'Lifetime value, any date': '€123.75', 'Value not shipped, any date': '€141.50', 'Products refunded': '€10.00',
   'Payments captured': '4', 'Payments failed': '1',
 }
@@ -203,7 +203,7 @@ export function figures(context) {
       await navigate(page, `/overview?${RANGE}`)
       await page.waitForSelector('.fun')
       await read(page, 'Overview', 'Sales')
-      await navigate(page, `/explore?${RANGE}`)
+      await navigate(page, `/explore?all=1&${RANGE}`)
       await page.waitForSelector('.option')
       await read(page, 'Explore', 'Sales')
     })

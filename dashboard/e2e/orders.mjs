@@ -37,15 +37,15 @@ export function orders(at) {
 
     await page.click('.orders-tools .chip.add')
     await page.selectOption('dialog [name=label]', 'country')
-    await page.fill('dialog input[name=value]', 'DE')
-    await page.keyboard.press('Enter')
+    await page.selectOption('dialog select[name=value]', { label: 'Germany' })
+    await page.click('dialog .pri')
     const german = await list('where=country:DE')
-    await shows(page, 'the sentence', SENTENCE, `${german.total.toLocaleString('en')} orders, with country DE`)
+    await shows(page, 'the sentence', SENTENCE, `${german.total.toLocaleString('en')} orders, with country Germany`)
     await shows(page, 'German orders', IDS, idsOf(german))
     assert.deepEqual(await accessible(page, 'the filtered list'), [])
     const csv = await (await fetch(await page.evaluate(`document.querySelector('a[download]').href`))).text()
     assert.equal(csv.trim().split('\n').length, 1 + german.total)
-    await page.click('[aria-label="Remove filter Country: DE"]')
+    await page.click('[aria-label="Remove filter Country: Germany"]')
 
     const { id, customer_id: customer } = first.orders.find(o => o.customer_id)
     await page.fill('[type=search]', id.slice(1))
@@ -69,7 +69,7 @@ export function orders(at) {
       await shows(page, tab, IDS, idsOf(await list(params)))
     }
     await page.click('.orders-tools .chip.add')
-    await page.selectOption('dialog [name=label]', { label: 'Total is at least' })
+    await page.selectOption('dialog [name=label]', 'total')
     await page.fill('dialog input[name=value]', '100')
     await page.keyboard.press('Enter')
     const { orders } = await list('state=unshipped&limit=1000')

@@ -8,6 +8,8 @@ import { navigate } from './pages.mjs'
 import { Shop, until } from './shop.mjs'
 
 const MAX_CLICKS = 5, DAY = 86400e3
+const METHODS = { card: 'Card', paypal: 'PayPal', klarna: 'Klarna' }
+const BRANDS = { visa: 'Visa', mastercard: 'Mastercard', amex: 'Amex' }
 
 const events = bookshop()
 const ofType = type => events.filter(e => e.type === type)
@@ -17,7 +19,7 @@ const withEvent = type => (ids => e => ids.has(e.order_id))(new Set(ofType(type)
 const [isPaid, isRefunded, isDeclined, isShipped] =
   ['payment.captured', 'payment.refunded', 'payment.failed', 'shipment.dispatched'].map(withEvent)
 const orderOf = e => orders.find(o => o.order_id === e.order_id)
-const brandOf = e => captures.find(c => c.order_id === e.order_id).card.brand
+const brandOf = e => BRANDS[captures.find(c => c.order_id === e.order_id).card.brand]
 const customerOf = o => o.customer_id ?? o.email_hash
 const lines = orders.filter(isPaid).flatMap(o => o.items.map(item => ({ ...item, order_id: o.order_id })))
 const unshipped = orders.filter(o => isPaid(o) && !isShipped(o) && !isRefunded(o))
@@ -77,8 +79,8 @@ export function questions(at) {
     const listed = async link => (await shop.get('/v1' + await page.getAttribute(link, 'href'))).total
     const question = (name, answer) => test(name, async () => {
       clicks = 0
-      // Only a reload forgets a chosen range.
-      await (/range=|from=/.test(page.url()) ? page.goto(shop.url) : page.click('.brand'))
+      // Only a reload forgets a chosen range or filter.
+      await (/range=|from=|where=/.test(page.url()) ? page.goto(shop.url) : page.click('.brand'))
       await answer()
       assert.deepEqual(page.wrong.splice(0), [], 'errors in the browser')
     })
@@ -88,8 +90,9 @@ export function questions(at) {
       await tileIs('Sales', euros(salesOf(() => true)))
       await tileIs('Net sales', euros(sum(orders.filter(o => isPaid(o) && !isRefunded(o)),
         o => o.total - o.breakdown.tax - o.breakdown.shipping)))
-      await tableIs('how', ranked(captures, e => e.method, ([{ method }]) => salesOf(e => e.method === method)), euros)
-      assert.equal(await listed(panel('how') + ' td a'), captures.filter(e => e.method === 'card').length)
+      await tableIs('how',
+        ranked(captures, e => METHODS[e.method], ([{ method }]) => salesOf(e => e.method === method)), euros)
+      assert.equal(await listed(panel('how') + ' td.r a'), captures.filter(e => e.method === 'card').length)
     })
 
     question('Which carrier is slowest in which region?', async () => {
@@ -137,7 +140,7 @@ export function questions(at) {
       await click('[aria-labelledby=p-products] tbody tr:first-child > :nth-child(3) a')
       await shows(page, 'the heading', text('.orders-says h2'),
         new RegExp(`^Units sold: ${units} in \\d+ orders from .*, with product ${name}$`))
-      assert.deepEqual(await page.locator('.chip.on').allTextContents(), ['Metric: Units sold', 'Product: ' + name])
+      assert.deepEqual(await page.locator('.chip.on').allTextContents(), ['Figure: Units sold', 'Product: ' + name])
     })
 
     question('How many declined orders were paid after all?', async () => {
@@ -167,12 +170,12 @@ export function questions(at) {
         own => inNovember(disputes).filter(e => brandOf(e) === brandOf(own[0])).length / own.length)
         .filter(([, rate]) => rate > 0)
       const standing = rate => rate > 0.015 ? 'Over' : rate >= 0.75 * 0.015 ? 'Near' : 'Below'
-      assert.ok(rates.some(([brand]) => brand !== 'amex'), 'no brand with a limit has a dispute')
+      assert.ok(rates.some(([brand]) => brand !== 'Amex'), 'no brand with a limit has a dispute')
       await report('Payments')
       await choose('Time range', 'Last month')
       await tableIs('disputes', rates, rate => percent(rate, 2))
       await tableIs('disputes', rates.map(([brand, rate]) =>
-        [brand, brand === 'amex' ? 'Not set' : standing(rate) + ' 1.50%']), String, 4)
+        [brand, brand === 'Amex' ? 'Not set' : standing(rate) + ' 1.50%']), String, 4)
     })
 
     question('How many customers come back?', async () => {

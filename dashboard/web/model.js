@@ -13,6 +13,9 @@ export const RANGES = [
   { name: '90d', label: 'Last 90 days', window: '1d', ms: 90 * 86400e3 },
   { name: '365d', label: 'Last 365 days', window: '1d', ms: 365 * 86400e3 },
   { name: '1095d', label: 'Last 3 years', window: '1d', ms: 1095 * 86400e3 },
+  { name: 'yesterday', label: 'Yesterday', days: 1, back: 1 },
+  { name: 'week', label: 'This week', days: 7, back: 0 },
+  { name: 'last-week', label: 'Last week', days: 7, back: 1 },
   { name: 'month', label: 'This month', months: 1, back: 0 },
   { name: 'last-month', label: 'Last month', months: 1, back: 1 },
   { name: 'year', label: 'This year', months: 12, back: 0 },
@@ -29,8 +32,12 @@ export const rangeOf = name => RANGES.find(r => r.name === name) ?? RANGES[0]
  * that of the last one, and ranges count back from there instead of the watermark.
  */
 export function spanOf(name, watermark, { first = 0, last = 0 } = {}) {
-  const { ms, months, back } = rangeOf(name), now = last || watermark, midnight = startOfDay(now, 1)
+  const { ms, days, months, back } = rangeOf(name), now = last || watermark, midnight = startOfDay(now, 1)
   if (name === 'all') return [startOfDay(Math.min(first || now, now)), startOfDay(watermark, 1)]
+  if (days) { // weeks start on Monday
+    const n = -((new Date(now + offset(now)).getUTCDay() + 6) % days) - back * days
+    return [startOfDay(now, n), Math.min(startOfDay(now, n + days), midnight)]
+  }
   if (months) {
     const n = -(new Date(now + offset(now)).getUTCMonth() % months) - back * months
     return [startOfMonth(now, n), Math.min(startOfMonth(now, n + months), midnight)]

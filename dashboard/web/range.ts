@@ -1,4 +1,4 @@
-// The time range that pages share, and where the shop's orders are.
+// The time range and the filters that pages share, and where the shop's orders are.
 import { signal } from '@preact/signals'
 import type * as api from 'weir/api'
 import { query } from './api.js'
@@ -29,16 +29,31 @@ export function hasRange() {
 }
 
 const chosen = signal('')
+/** The filters that the user last chose, as values of the parameter where. */
+export const chosenFilters = signal<string[]>([])
+let wereOrdersFiltered = false
 
-/** Remembers the address's range for other pages. Looking at the orders behind a number doesn't change it. */
+/**
+ * Remembers the address's range and filters for other pages. Looking at the orders behind a number doesn't change them,
+ * and neither does a link to a list of all orders.
+ */
 export function rememberRange() {
   const { path, params } = route.value
   const [range, from, to] = ['range', 'from', 'to'].map(name => params.get(name))
   const search = query({ range, ...(from && to && { from, to }) })
-  const isDetour = path[0] === 'orders' && (!search || params.has('metric') || params.has('table'))
-  if (hasRange() && !isDetour) chosen.value = search
+  const where = params.getAll('where')
+  const isOrders = path[0] === 'orders'
+  const applies = hasRange() && !(isOrders && (params.has('metric') || params.has('table')))
+  if (applies && (!isOrders || search)) chosen.value = search
+  if (applies && (!isOrders || where.length || wereOrdersFiltered)) chosenFilters.value = where
+  wereOrdersFiltered = applies && isOrders && where.length > 0
 }
 
-/** Adds the range that the user last chose to an address. */
-export const withRange = (address: string) =>
-  chosen.value ? address + (address.includes('?') ? '&' : '?') + chosen.value : address
+const withSearch = (address: string, search: string) =>
+  address + (search && (address.includes('?') ? '&' : '?')) + search
+
+/** Adds the filters that the user last chose to an address. */
+export const withFilters = (address: string) => withSearch(address, query({ where: chosenFilters.value }))
+
+/** Adds the range and the filters that the user last chose to an address. */
+export const withRange = (address: string) => withFilters(withSearch(address, chosen.value))

@@ -103,3 +103,12 @@ export async function signOutEverywhere() {
   forgetDrafts()
   location.assign(at('/signin'))
 }
+
+/** Returns the ids of the orders that were last opened in this browser. */
+export function seenOrders(): string[] {
+  try {
+    return JSON.parse(localStorage.getItem(ORDERS_SEEN) ?? '[]')
+  } catch {
+    return []
+  }
+}

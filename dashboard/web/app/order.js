@@ -4,16 +4,17 @@ import { html } from '../html.js'
 import { Icon, Severity } from '../icons.js'
 import { Asked, Dialog, EntityLink, Panel, Pill, copy } from '../parts.js'
 import { query } from '../api.js'
+import { partsOf } from '../pages/order/amounts.js'
 import { Attributes, attributeText } from '../pages/order/attributes.js'
 import { AnswerEntry, AnswersAlone } from '../pages/order/checkout.js'
 import { paymentDetails, paymentWarnings, paysLater, termWords } from '../pages/order/details.js'
 import { StepEntry, stepsOf } from '../pages/order/history.js'
 import { orderPath, useAnswers, useCurrent, useDecisions } from '../pages/order/load.js'
 import { Risk } from '../pages/order/risk.js'
-import { Orders } from '../pages/orders/orders.js'
 import { ORDER_STATUS } from '../ui/feed.js'
+import { nameOf } from '../ui/names.js'
 import { toned } from '../ui/risk.js'
-import { ORDERS_SEEN as SEEN } from '../session.js'
+import { ORDERS_SEEN as SEEN, seenOrders } from '../session.js'
 import { present } from '../store.js'
 import { tell } from '../notice.js'
 import { route, set, to } from '../router.js'
@@ -23,15 +24,11 @@ import { STATUS, eventWord, plural, sentence, short } from '../say.js'
 
 const LANES = [['order', '--s1', 'box'], ['payment', '--s3', 'card'], ['shipment', '--s4', 'truck'], ['risk', '--s2', 'shield']]
 
-const seen = () => { try { return JSON.parse(localStorage.getItem(SEEN) ?? '[]') } catch { return [] } }
-function remember(id) { try { localStorage.setItem(SEEN, JSON.stringify([id, ...seen().filter(x => x !== id)].slice(0, 8))) } catch { /* private windows keep nothing */ } }
-
-/** Shows one order, or the list of orders. */
-export const Page = ({ id }) => id ? html`<${Order} />` : html`<${Orders} recent=${seen()} />`
+function remember(id) { try { localStorage.setItem(SEEN, JSON.stringify([id, ...seenOrders().filter(x => x !== id)].slice(0, 8))) } catch { /* private windows keep nothing */ } }
 
 const statusOf = o => o.status === 'dispatched' && o.state.unshipped ? ['warn', 'Partly shipped', 'truck'] : ORDER_STATUS[o.status]
 
-function Order() {
+export function Order() {
   const { path, params } = route.value, id = path[1], by = params.get('by') === 'arrival' ? 'arrival' : 'event', at = params.get('event') ?? ''
   const order = useCurrent(orderPath(id)), o = order.data, decisions = useDecisions(o)
   const alerts = useCurrent('/v1/alerts?' + query({ q: id, shadow: 'include', limit: 50 }))
@@ -173,10 +170,12 @@ function Money({ o }) {
   const disputes = o.timeline.filter(e => e.type.startsWith('payment.dispute') && e.amount && !e.undone).map(e => row(
     e.type === 'payment.disputed' ? 'Disputed' : 'Dispute ' + (e.dispute_outcome ?? 'closed'),
     e.amount.unknown ? 'unknown' : f.exact(e.amount), { won: 'good', withdrawn: 'good', lost: 'bad' }[e.dispute_outcome] ?? 'warn'))
+  const [parts, included] = partsOf(c).map(lines => lines.map(([name, amount]) => row(name, f.exact(amount))))
   const unpaid = s.cancelled_at && !s.dispatched_at ? 'Not captured' : 'Outstanding'
   return html`<section class="panel" aria-labelledby="p-money"><header><h2 id="p-money">Amounts</h2><span class="sp"></span>
       <span class="sm muted">${c.total.currency}</span></header><table class="tbl"><tbody>
-    ${row('Total', c.total.unknown ? 'unknown' : f.exact(c.total), 'b')}${!c.created_total.unknown && c.created_total.amount !== c.total.amount && row('Original total', f.exact(c.created_total))}${row(s.deleted_at ? 'Still counted' : 'Captured', f.exact(s.captured))}${BigInt(s.refunded.amount) !== 0n && row('Refunded', f.exact(s.refunded), 'warn')}
+    ${parts}${row('Total', c.total.unknown ? 'unknown' : f.exact(c.total), 'b')}${included}
+    ${!c.created_total.unknown && c.created_total.amount !== c.total.amount && row('Original total', f.exact(c.created_total))}${row(s.deleted_at ? 'Still counted' : 'Captured', f.exact(s.captured))}${BigInt(s.refunded.amount) !== 0n && row('Refunded', f.exact(s.refunded), 'warn')}
     ${c.total.unknown || s.deleted_at ? '' : open > 0n ? row(unpaid, f.exact(rest(open)), s.dispatched_at && !paysLater(c.terms) ? 'bad b' : '') : open < 0n ? row('Overpaid', f.exact(rest(-open)), 'bad b') : row('Paid in full', after(o, 'payment.captured', s.paid_at) ?? '–', 'good')}
     ${disputes}</tbody></table></section>`
 }
@@ -203,7 +202,9 @@ function Where({ o }) {
   if (!c) return null
   const cards = [...new Set(o.timeline.map(e => e.card?.fingerprint).filter(Boolean))], of = (kind, id) => id && html`<${EntityLink} of=${kind + ':' + id} />`
   const ips = [...new Set([c.client?.ip, ...o.timeline.map(e => e.client?.ip)].filter(Boolean))], rows = [['Store', c.store], ['Order id', c.number && c.number !== o.order_id ? o.order_id : ''],
-    ['Customer since', c.customer_created_at && f.moment(Date.parse(c.customer_created_at))], ['Billing country', c.billing_country], ['Shipping country', c.shipping_country && html`<span class=${c.billing_country && c.billing_country !== c.shipping_country ? 'warn b' : ''}>${c.shipping_country}</span>`],
+    ['Customer since', c.customer_created_at && f.moment(Date.parse(c.customer_created_at))],
+    ['Billing country', c.billing_country && nameOf('country', c.billing_country)],
+    ['Shipping country', c.shipping_country && html`<span class=${c.billing_country && c.billing_country !== c.shipping_country ? 'warn b' : ''}>${nameOf('country', c.shipping_country)}</span>`],
     ['IP address', ips.map(ip => of('ip', ip))], ['Device', of('device', c.client?.device_id)], ['Email', of('email', c.email_hash)],
     ['Email domain', c.email_domain], ['Address', of('address', c.shipping_address_hash)], [cards.length > 1 ? 'Cards' : 'Card', cards.slice(0, 6).map(x => of('card', x))], ['Coupon', c.coupon], ['Region', c.region]]
   return html`<${Panel} id="p-where" title="Customer details">

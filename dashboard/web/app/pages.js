@@ -37,7 +37,8 @@ export const PAGES = {
 
   '/orders': {
     place: 'Orders', title: 'All orders', key: 'd', range: 'all', words: 'export',
-    load: () => import('./order.js').then(m => m.Page),
+    load: () => import('../pages/orders/orders.js').then(m => m.Orders),
+    item: () => import('./order.js').then(m => m.Order),
   },
   '/orders?state=outstanding&risk_status=held&risk_status=review': {
     place: 'Orders', title: 'Held or to review', words: 'hold',

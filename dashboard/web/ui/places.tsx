@@ -3,7 +3,7 @@ import { useLayoutEffect, useRef } from 'preact/hooks'
 import { query } from '../api.js'
 import { h } from '../html.js'
 import { Icon } from '../icons.js'
-import { withRange } from '../range.js'
+import { withFilters, withRange } from '../range.js'
 import { allPages, pageOf, route } from '../router.js'
 import { hasRole } from '../session.js'
 import { overTime } from '../store.js'
@@ -39,7 +39,7 @@ export function currentTab() {
 
 /** Returns the address of a tab, with the time range and filters that follow the user there. */
 export function addressOf(at: string): string {
-  if (at.includes('?')) return at // a saved view lists orders of any date
+  if (at.includes('?')) return withFilters(at) // a saved view lists orders of any date
   const { path, params } = route.value
   const name = at.split('/')[1]
   const page = pageOf(name)

@@ -103,27 +103,29 @@ type RiskChange struct {
 
 // Facts are what order.created told, and the current total.
 type Facts struct {
-	CreatedAt         time.Time    `json:"created_at"`
-	Number            string       `json:"number,omitempty" doc:"the order number that customers see"`
-	Store             string       `json:"store,omitempty"`
-	CustomerID        string       `json:"customer_id"`
-	CustomerSince     *time.Time   `json:"customer_created_at,omitempty"`
-	Total             bodies.Money `json:"total"`
-	CreatedTotal      bodies.Money `json:"created_total" doc:"the total at creation, as counted in gmv"`
-	Region            string       `json:"region,omitempty"`
-	Country           string       `json:"country,omitempty"`
-	Channel           string       `json:"channel,omitempty"`
-	Category          string       `json:"category,omitempty"`
-	Coupon            string       `json:"coupon,omitempty"`
-	PromisedAt        *time.Time   `json:"promised_at,omitempty"`
-	BillingCountry    string       `json:"billing_country,omitempty"`
-	ShippingCountry   string       `json:"shipping_country,omitempty"`
-	ShippingAddressID string       `json:"shipping_address_hash,omitempty"`
-	EmailHash         string       `json:"email_hash,omitempty"`
-	EmailDomain       string       `json:"email_domain,omitempty"`
-	Client            *Client      `json:"client,omitempty"`
-	Terms             *Terms       `json:"terms,omitempty"`
-	Items             []Item       `json:"items"`
+	CreatedAt         time.Time     `json:"created_at"`
+	Number            string        `json:"number,omitempty" doc:"the order number that customers see"`
+	Store             string        `json:"store,omitempty"`
+	CustomerID        string        `json:"customer_id"`
+	CustomerSince     *time.Time    `json:"customer_created_at,omitempty"`
+	Total             bodies.Money  `json:"total"`
+	CreatedTotal      bodies.Money  `json:"created_total" doc:"the total at creation, as counted in gmv"`
+	Tax               *bodies.Money `json:"tax,omitempty" doc:"the tax in the total, if the shop stated it"`
+	Shipping          *bodies.Money `json:"shipping,omitempty" doc:"the shipping in the total, if the shop stated it"`
+	Region            string        `json:"region,omitempty"`
+	Country           string        `json:"country,omitempty"`
+	Channel           string        `json:"channel,omitempty"`
+	Category          string        `json:"category,omitempty"`
+	Coupon            string        `json:"coupon,omitempty"`
+	PromisedAt        *time.Time    `json:"promised_at,omitempty"`
+	BillingCountry    string        `json:"billing_country,omitempty"`
+	ShippingCountry   string        `json:"shipping_country,omitempty"`
+	ShippingAddressID string        `json:"shipping_address_hash,omitempty"`
+	EmailHash         string        `json:"email_hash,omitempty"`
+	EmailDomain       string        `json:"email_domain,omitempty"`
+	Client            *Client       `json:"client,omitempty"`
+	Terms             *Terms        `json:"terms,omitempty"`
+	Items             []Item        `json:"items"`
 }
 
 // Terms says how an order was placed, and how it is to be paid and delivered.
@@ -353,6 +355,13 @@ func factsOf(row *table.Order, nameOf func(product string) string) *Facts {
 		EmailHash: row.EmailHash, EmailDomain: row.EmailDomain, Number: row.Number, Store: row.Store,
 		Items: make([]Item, 0, len(row.Items))}
 	f.Client = clientOf(row.Client)
+	b := breakdownOf(row)
+	if b.GetHasTax() {
+		f.Tax = new(bodies.MoneyOf(b.TaxMinor, row.Currency))
+	}
+	if b.GetHasShipping() {
+		f.Shipping = new(bodies.MoneyOf(b.ShippingMinor, row.Currency))
+	}
 	if t := row.Terms; t != nil {
 		f.Terms = &Terms{t.Payment, t.Shipping, bodies.Instant(t.ShipByMs), t.Origin, t.Buyer}
 	}
@@ -365,6 +374,17 @@ func factsOf(row *table.Order, nameOf func(product string) string) *Facts {
 		f.Items = append(f.Items, item)
 	}
 	return f
+}
+
+// breakdownOf returns the latest breakdown of an order's current total, or nil.
+func breakdownOf(row *table.Order) *table.Breakdown {
+	for _, e := range slices.Backward(row.Entries) {
+		if e.Breakdown != nil && !e.Undone && !e.EventType().IsPayment() && e.Currency == row.Currency &&
+			e.AmountMinor == row.TotalMinor {
+			return e.Breakdown
+		}
+	}
+	return nil
 }
 
 func clientOf(c *table.Client) *Client {

@@ -29,6 +29,7 @@ function Share({ view, period }: { view: View; period: Period }) {
     from: iso(period.from),
     to: iso(period.to),
     step: period.step.name,
+    ...(period.days === 7 && view.compare === 'previous' && { compare: 'week' }),
   }
   const paths = [chartPath(view, period), ...(view.by.length ? [figuresPath(view, period, view.by)] : [])]
   const commands = paths.map(path => curl(absolute(path), !!session.value?.required))

@@ -8,7 +8,7 @@ import { withRange } from '../../range.js'
 import { go, route } from '../../router.js'
 import { reasonOf, save } from '../../ui/metric/saved.js'
 import { titleOf } from '../../ui/figures.js'
-import { isLive, valueWord, whereParam } from '../../ui/metric/view.js'
+import { isLive, filterWord, whereParam } from '../../ui/metric/view.js'
 import type { View } from '../../ui/metric/view.js'
 
 const MAX_TITLE = 80
@@ -17,7 +17,7 @@ export function AddPanel({ view, onClose }: { view: View; onClose: () => void })
   const { metric, where, worse } = view
   // The default depends on the range, so the comparison is saved only if the user chose it.
   const compare = route.value.params.has('compare') ? view.compare : ''
-  const suggestion = [titleOf(metric.name), ...where.map(([, value]) => valueWord(value))].join(', ')
+  const suggestion = [titleOf(metric.name), ...where.map(filterWord)].join(', ')
   const [title, setTitle] = useState(suggestion.slice(0, MAX_TITLE))
   const [withRows, setWithRows] = useState(false)
   const [problem, setProblem] = useState('')

@@ -1,15 +1,18 @@
-// The first page of Explore: some common questions, and all figures by topic.
+// The first page of Explore: some common questions, and the main figures by topic. A search finds the others.
 import { number } from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
 import { AsOf, State } from '../../parts.js'
-import { withRange } from '../../range.js'
+import { withFilters, withRange } from '../../range.js'
 import { go, route, set, to } from '../../router.js'
+import { filter } from '../../ui/metric/controls.js'
+import { Filters } from '../../ui/metric/filters.js'
 import { loadFigures, pageParams, useLoaded } from '../../ui/metric/load.js'
 import type { Catalogue } from '../../ui/metric/load.js'
 import { overlaps } from '../../ui/metric/period.js'
 import { NONE_KNOWN, SALES, isOffered, shown, titleOf } from '../../ui/figures.js'
-import { fieldsOf, formatOf, viewIn } from '../../ui/metric/view.js'
+import { NoOrders, hasOrders } from '../../ui/noorders.js'
+import { fieldsOf, filterWord, filtersIn, formatOf, pageView, shownFilters } from '../../ui/metric/view.js'
 import type { Metric } from '../../ui/metric/view.js'
 import { SearchField } from '../../ui/search.js'
 import { TOPICS, isDetail, topicOf } from '../../ui/topics.js'
@@ -24,23 +27,41 @@ const QUESTIONS = [
   ['On-time deliveries by region', 'on_time_rate', 'region'],
 ]
 
+/** The figures that have a card before any search, in their order. */
+const MAIN = [
+  ...[SALES, 'net_sales', 'orders', 'average_order_value', 'revenue'],
+  ...['product_sales', 'units_sold'],
+  ...['buying_customers', 'returning_customer_rate'],
+  ...['payment_success_rate', 'refund_rate', 'dispute_rate'],
+  ...['unshipped_orders', 'time_to_ship', 'time_to_deliver', 'on_time_rate'],
+]
+
 /** Reports whether one number sums up a metric. A funnel counts an order once for each stage. */
 const hasTotal = (m: Metric) => m.kind !== 'top' && !m.labels.includes('stage') && (m.factsOnly || !overlaps(m))
 
-/** Shows a metric's value in the page's range. */
+/** Shows a figure's value with the page's range and filters. */
 function Total({ metric, catalogue }: { metric: Metric; catalogue: Catalogue }) {
-  const view = { ...viewIn(metric, pageParams()), where: [], compare: 'none' }
-  const loaded = useLoaded(view, catalogue, (...asked) => loadFigures(...asked, []))
+  // Only items have the category that the reports filter by.
+  const fields = metric.fields?.filter(field => field !== 'category' || metric.table === 'items')
+  const view = { ...pageView({ ...metric, fields }, pageParams()), compare: 'none' }
+  const loaded = useLoaded(view, catalogue, (get, view, period) =>
+    loadFigures(get, view, metric.stock ? { ...period, from: 0, to: Infinity } : period, catalogue, []),
+  )
+  const ignored = shownFilters(view.ignored!).map(filterWord).join(', ')
   const figure = loaded.data?.figures[0]
   // Most sessions have one order, so their median length is 0.
   const isCount = metric.name === 'buying_sessions'
   return (
-    <span class="explore-total">
-      {figure?.isUnpaid
-        ? NONE_KNOWN
-        : figure && (isCount ? number(figure.count) : formatOf(metric, figure)(figure.value))}
-      <AsOf of={[loaded]} />
-    </span>
+    <>
+      <span class="explore-total">
+        {figure?.isUnpaid
+          ? NONE_KNOWN
+          : figure && (isCount ? number(figure.count) : formatOf(metric, figure)(figure.value))}
+        <AsOf of={[loaded]} />
+      </span>
+      {metric.stock && <span class="muted sm">Orders of any date</span>}
+      {ignored && <span class="warn sm">Not filtered by {ignored}</span>}
+    </>
   )
 }
 
@@ -50,17 +71,26 @@ export function Choice({ catalogue, missing }: { catalogue: Catalogue; missing?:
   const words = q.toLowerCase().split(/[\s_]+/)
   const textOf = (m: Metric) => [m.name, titleOf(m.name), m.description, ...m.labels].join(' ').toLowerCase()
   const inName = (m: Metric) => Number(words.every(word => (m.name + titleOf(m.name).toLowerCase()).includes(word)))
-  const leads = (m: Metric) => Number(m.name === shown(SALES))
-  const found = metrics
-    .filter(m => isOffered(m.name) && (q || !isDetail(m.name)) && words.every(word => textOf(m).includes(word)))
-    .sort((a, b) => inName(b) - inName(a) || leads(b) - leads(a))
-  const topics = q ? ['Matches'] : TOPICS
+  const isAll = route.value.params.has('all')
+  const main = MAIN.map(shown)
+  const rank = (m: Metric) => (main.includes(m.name) ? main.indexOf(m.name) : main.length)
+  const offered = metrics.filter(m => isOffered(m.name) && (q || !isDetail(m.name)))
+  const found = offered
+    .filter(m => (q ? words.every(word => textOf(m).includes(word)) : isAll || main.includes(m.name)))
+    .sort((a, b) => inName(b) - inName(a) || rank(a) - rank(b))
+  const isEmpty = !hasOrders() && !q && !isAll
+  // Products are the only other table whose fields are worth offering for all cards.
+  const [orders, items] = ['orders', 'units_sold'].map(name => metrics.find(m => m.name === name))
+  const fields = [orders, items].flatMap(m => (m ? fieldsOf(m) : []))
+  const topics = isEmpty ? [] : q ? ['Matches'] : TOPICS
   const questions = QUESTIONS.filter(
     ([text, name, by]) =>
+      !isEmpty &&
       words.every(word => text.toLowerCase().includes(word)) &&
       metrics.some(m => m.name === shown(name) && by.split(',').every(field => fieldsOf(m).includes(field))),
   )
-  const addressOf = (m: Metric) => withRange(to('explore', m.name))
+  const addressOf = (m: Metric) =>
+    m.stock ? withFilters(to('explore', m.name) + '?range=all') : withRange(to('explore', m.name))
   return (
     <>
       <div class="head">
@@ -68,7 +98,7 @@ export function Choice({ catalogue, missing }: { catalogue: Catalogue; missing?:
         <p>Choose a figure, then split and filter it by any field</p>
         <span class="sp"></span>
         <SearchField
-          label="Search metrics"
+          label="Search figures"
           value={q}
           onSearch={q => set({ q })}
           onKeyDown={e => e.key === 'Enter' && found[0] && go(addressOf(found[0]), false)}
@@ -78,9 +108,24 @@ export function Choice({ catalogue, missing }: { catalogue: Catalogue; missing?:
         <div class="strip warn panel" role="status">
           <Icon name="warn" size="14" />
           <span>
-            There is no metric <bdi class="mono">{missing}</bdi>. It may have been removed.
+            There is no figure <bdi class="mono">{missing}</bdi>. It may have been removed.
           </span>
         </div>
+      )}
+      {isEmpty ? (
+        <section class="panel pad">
+          <NoOrders />
+        </section>
+      ) : (
+        orders && (
+          <div class="chips wrap explore-controls" role="group" aria-label="Filters">
+            <Filters
+              metric={{ ...orders, fields }}
+              where={filtersIn(route.value.params.getAll('where'))}
+              onChange={filter}
+            />
+          </div>
+        )
       )}
       <nav class="chips wrap explore-questions" aria-label="Common questions">
         {questions.map(([text, name, by, sort]) => (
@@ -108,8 +153,13 @@ export function Choice({ catalogue, missing }: { catalogue: Catalogue; missing?:
           )
         )
       })}
-      {found.length + questions.length === 0 && (
-        <State icon="inbox" title="No matching metrics">
+      {!q && !isAll && (
+        <button class="btn ghost s explore-all" onClick={() => set({ all: '1' }, false)}>
+          Show all {offered.length} figures
+        </button>
+      )}
+      {q && found.length + questions.length === 0 && (
+        <State icon="inbox" title="No matching figures">
           You can search by name, description or field.
         </State>
       )}

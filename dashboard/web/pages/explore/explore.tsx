@@ -2,7 +2,6 @@
 import { query, useAsk } from '../../api.js'
 import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
-import { State } from '../../parts.js'
 import { facts, figureOf, withRange } from '../../range.js'
 import { route, to } from '../../router.js'
 import { lazy } from '../../ui/lazy.js'
@@ -14,7 +13,8 @@ import type { Catalogue } from '../../ui/metric/load.js'
 import { useOrdersLink } from '../../ui/metric/orders.js'
 import { periodOf } from '../../ui/metric/period.js'
 import { isOffered, titleOf } from '../../ui/figures.js'
-import { fieldOf, fieldsOf, viewIn } from '../../ui/metric/view.js'
+import { NoOrders, hasOrders } from '../../ui/noorders.js'
+import { fieldsOf, pageView } from '../../ui/metric/view.js'
 import type { View } from '../../ui/metric/view.js'
 
 const Actions = lazy(() => import('./actions.js').then(m => m.Actions))
@@ -40,7 +40,7 @@ export function Explore({ id }: { id?: string }) {
   return (
     <main class="main explore" id="main" tabIndex={-1}>
       {metric ? (
-        <One view={viewIn(metric, pageParams(), uniform ?? [])} catalogue={catalogue} canSplit={!!uniform} />
+        <One view={pageView(metric, pageParams(), uniform ?? [])} catalogue={catalogue} canSplit={!!uniform} />
       ) : (
         <Choice catalogue={catalogue} missing={id} />
       )}
@@ -48,10 +48,15 @@ export function Explore({ id }: { id?: string }) {
   )
 }
 
+/** Warns that a category, perhaps chosen among the products, doesn't mean the same for whole orders. */
+const categoryNote = ({ metric: { table = 'items' }, where }: View) =>
+  table !== 'items' && where.some(([label]) => label === 'category')
+    ? 'This is the order’s own category, which it may not have. Filter by Main category to use its largest item’s.'
+    : ''
+
 function One({ view, catalogue, canSplit }: { view: View; catalogue: Catalogue; canSplit: boolean }) {
   const { metric } = view
   const period = periodOf(view, watermarkOf(catalogue, view))
-  const unknown = view.where.find(one => !fieldsOf(metric).includes(fieldOf(one)))
   const canZoom = period && period.step.ms > 60e3
   const ordersOf = useOrdersLink(view)
   const orders = period && ordersOf(period, view.where)
@@ -62,11 +67,6 @@ function One({ view, catalogue, canSplit }: { view: View; catalogue: Catalogue; 
       {orders && (
         <a class="link" href={orders}>
           Show orders
-        </a>
-      )}
-      {!metric.factsOnly && (
-        <a class="link" href={to('metric-definitions', metric.name)}>
-          Definition
         </a>
       )}
       <span class="sp"></span>
@@ -80,12 +80,12 @@ function One({ view, catalogue, canSplit }: { view: View; catalogue: Catalogue; 
   return (
     <>
       <div class="head wrap">
-        <a class="btn s sq" href={withRange('/explore')} aria-label="All metrics">
+        <a class="btn s sq" href={withRange('/explore')} aria-label="All figures">
           <Icon name="undo" size="14" />
         </a>
         <h1 class="ell">{titleOf(metric.name)}</h1>
         <span class="sp"></span>
-        {!unknown && <Actions view={view} period={period} />}
+        <Actions view={view} period={period} />
       </div>
       <p class="muted explore-help">
         {metric.description}{' '}
@@ -100,10 +100,10 @@ function One({ view, catalogue, canSplit }: { view: View; catalogue: Catalogue; 
         )}
       </p>
       <Controls view={view} period={period} catalogue={catalogue} />
-      {unknown ? (
-        <State icon="warn" title={`This figure has no field “${fieldOf(unknown)}”`}>
-          Remove that filter to see its values.
-        </State>
+      {metric.table && !hasOrders() ? (
+        <section class="panel pad">
+          <NoOrders />
+        </section>
       ) : (
         <div class="grid">
           <MetricChart
@@ -111,6 +111,7 @@ function One({ view, catalogue, canSplit }: { view: View; catalogue: Catalogue; 
             title="Over time"
             view={view}
             catalogue={catalogue}
+            note={categoryNote(view)}
             {...why}
             footer={links}
             onPick={canZoom ? zoom : undefined}

@@ -42,7 +42,8 @@ export function Split({ view, catalogue }: { view: View; catalogue: Catalogue })
       view={view}
       catalogue={catalogue}
       choice={choice}
-      narrow={where => addressWith({ where: whereParam(where), by: '', sort: '' })}
+      hasChart
+      narrow={where => addressWith({ where: whereParam([...where, ...(view.ignored ?? [])]), by: '', sort: '' })}
       sort={route.value.params.get('sort')}
       onSort={sort => set({ sort })}
     />

@@ -1,19 +1,16 @@
 // The search field and the filter chips.
-import { useEffect, useRef, useState } from 'preact/hooks'
-import type * as api from 'weir/api'
-import { ask, query, useAsk } from '../../api.js'
+import { useEffect, useRef } from 'preact/hooks'
+import { ask } from '../../api.js'
 import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
-import { Dialog } from '../../parts.js'
 import { go, to } from '../../router.js'
 import { sentence } from '../../say.js'
-import { catalogue } from '../../store.js'
-import { useStores } from '../../stores.js'
-import { facts } from '../../range.js'
+import { facts, figureOf } from '../../range.js'
 import { titleOf } from '../../ui/figures.js'
-import { filterWord } from '../../ui/metric/view.js'
+import { Filters } from '../../ui/metric/filters.js'
+import type { Filter, Metric } from '../../ui/metric/view.js'
 import { SearchField } from '../../ui/search.js'
-import { STATES, type Selection, labelWord, select, shownFilters, stateWord } from './selection.js'
+import { type Selection, select } from './selection.js'
 
 /** Searches while the user types. Enter opens the order with exactly that id, if there is one. */
 export function Search({ q }: { q: string }) {
@@ -55,7 +52,7 @@ export function Search({ q }: { q: string }) {
 
 interface ChoiceProps {
   of: Selection
-  field: 'risk_status' | 'outcome'
+  field: 'state' | 'risk_status' | 'outcome'
   name: string
   badges: Record<string, string[]>
 }
@@ -67,7 +64,9 @@ export function Choice({ of, field, name, badges }: ChoiceProps) {
     <label class="btn pick">
       <select aria-label={name} value={value} onChange={e => select({ [field]: e.currentTarget.value.split(',') })}>
         <option value="">Any {name.toLowerCase()}</option>
-        {value && !(value in badges) && <option value={value}>{sentence(of[field].join(' or '))}</option>}
+        {value && !(value in badges) && (
+          <option value={value}>{sentence(of[field].join(field === 'state' ? ' and ' : ' or '))}</option>
+        )}
         {Object.entries(badges).map(([key, [, word]]) => (
           <option value={key}>{word}</option>
         ))}
@@ -77,115 +76,31 @@ export function Choice({ of, field, name, badges }: ChoiceProps) {
   )
 }
 
-function Chip({ text, without }: { text: string; without: Partial<Selection> }) {
-  return (
-    <span class="chip on" title={text}>
-      <span class="ell">{text}</span>
-      <button aria-label={`Remove filter ${text}`} onClick={() => select(without)}>
-        <Icon name="x" size="12" />
-      </button>
-    </span>
+/** Returns a stand-in for a figure, with the fields that the list can be filtered by. */
+function fieldsFor({ metric, table, source }: Selection) {
+  const figure = figureOf(metric)
+  const own = figure?.table ?? (table || 'orders')
+  const fields = facts.value?.tables.flatMap(({ name, fields }) =>
+    fields.filter(field => name === own || (!source && field.kind === 'text')).map(field => field.name),
   )
+  return { table: own, labels: [], fields: figure?.fields ?? fields } as unknown as Metric
 }
 
-export function Chips({ of }: { of: Selection }) {
+export function Chips({ of, ignored }: { of: Selection; ignored: Filter[] }) {
+  const figure = of.metric && 'Figure: ' + titleOf(of.metric)
   // Without the figure, its filters still need its table.
-  const tableOf = (name: string) => (of.source && facts.value?.figures.find(one => one.name === name)?.table) || ''
-  const [asking, setAsking] = useState(false)
+  const dropFigure = () => select({ metric: '', table: (of.source && figureOf(of.metric)?.table) || '' })
   return (
     <>
-      {of.metric && <Chip text={`Metric: ${titleOf(of.metric)}`} without={{ metric: '', table: tableOf(of.metric) }} />}
-      {of.state.map(state => (
-        <Chip text={sentence(stateWord(state))} without={{ state: of.state.filter(s => s !== state) }} />
-      ))}
-      {shownFilters(of).map(c => (
-        <Chip
-          text={filterWord([c[0].replace(/_id$/, ''), c[1]])}
-          without={{
-            where: of.where.filter(other => other !== c && !(c[0] === 'product' && other[0] === 'product_id')),
-          }}
-        />
-      ))}
-      <button class="chip add" aria-haspopup="dialog" onClick={() => setAsking(true)}>
-        <Icon name="plus" size="12" />
-        Filter
-      </button>
-      {asking && <AddFilter to={of} onClose={() => setAsking(false)} />}
+      {figure && (
+        <span class="chip on" title={figure}>
+          <span class="ell">{figure}</span>
+          <button aria-label={'Remove filter ' + figure} onClick={dropFigure}>
+            <Icon name="x" size="12" />
+          </button>
+        </span>
+      )}
+      <Filters metric={fieldsFor(of)} where={of.where} ignored={ignored} onChange={where => select({ where })} />
     </>
-  )
-}
-
-/** Returns the values that a metric has seen for a label. */
-function useValues(label: string): string[] {
-  const metrics: api.MetricInfo[] = catalogue.value?.metrics ?? []
-  const metric = metrics.find(m => ['count', 'sum'].includes(m.kind) && m.labels?.includes(label))
-  const answer = useAsk(metric ? `/v1/metrics/${metric.name}?${query({ window: 'all', by: label })}` : null)
-  const series: api.Series[] = answer.data?.series ?? []
-  return [...new Set(series.map(s => s.labels[label] ?? ''))].filter(v => v !== '(other)').sort()
-}
-
-/** Only the stored facts compare amounts, so these filters switch the list to them. */
-const TOTALS = { 'total>=': 'Total is at least', 'total<=': 'Total is at most' }
-
-function AddFilter({ to: current, onClose }: { to: Selection; onClose: () => void }) {
-  const [label, setLabel] = useState('') // empty for the state
-  const sources: api.MetricSource[] = useAsk('/v1/metric-sources').data?.sources ?? []
-  const table = facts.value?.figures.find(one => one.name === current.metric)?.table ?? (current.table || 'orders')
-  const fields = facts.value?.tables.find(t => t.name === table)?.fields.filter(one => one.kind === 'text') ?? []
-  const stores = useStores()
-  const labels = [...new Set(current.source ? fields.map(one => one.name) : sources.flatMap(s => s.labels))]
-    .filter(l => l !== 'store' || stores.length > 0)
-    .sort()
-  const seen = useValues(label)
-  const values = label === 'store' ? stores : seen
-  const hasTotals = !current.metric && table === 'orders' && !current.outcome.length
-  function add(e: Event) {
-    e.preventDefault()
-    const value = String(new FormData(e.target as HTMLFormElement).get('value')).trim()
-    onClose()
-    if (!label) select({ state: [...new Set([...current.state, value])] })
-    else
-      select({
-        where: [...current.where.filter(([l, v]) => l !== label || v !== value), [label, value]],
-        ...(label in TOTALS && { source: 'facts', table }),
-      })
-  }
-  return (
-    <Dialog title="Add filter" onClose={onClose}>
-      <form class="col form" onSubmit={add}>
-        <label>
-          Filter by
-          <select class="field" name="label" value={label} onChange={e => setLabel(e.currentTarget.value)}>
-            <option value="">State</option>
-            {hasTotals && Object.entries(TOTALS).map(([value, word]) => <option value={value}>{word}</option>)}
-            {labels.map(l => (
-              <option value={l}>{l === 'product_id' ? 'Product id' : labelWord(l)}</option>
-            ))}
-          </select>
-        </label>
-        <label>
-          Value
-          {label ? (
-            <input class="field" name="value" key={label} required list="order-values" autocomplete="off" />
-          ) : (
-            <select class="field" name="value">
-              {STATES.map(state => (
-                <option value={state}>{sentence(stateWord(state))}</option>
-              ))}
-            </select>
-          )}
-        </label>
-        <datalist id="order-values">
-          {values.slice(0, 500).map(v => (
-            <option value={v} />
-          ))}
-        </datalist>
-        <p class="muted sm">Filters on the same field match any of their values. All other filters must match too.</p>
-        <div class="row">
-          <span class="sp" />
-          <button class="btn pri">Add filter</button>
-        </div>
-      </form>
-    </Dialog>
   )
 }

@@ -8,21 +8,23 @@ import { Icon } from '../../icons.js'
 import { Asked, EntityLink, Pill, Skeleton, State, sentenceOf } from '../../parts.js'
 import { to } from '../../router.js'
 import { facts } from '../../range.js'
+import { seenOrders } from '../../session.js'
 import { shop } from '../../shop.js'
 import { openedAt } from '../../store.js'
 import { caseMoney, moneyNote } from '../../ui/cases/money.js'
 import { OrderStatus, keyOf, totalOf, useOrders } from '../../ui/feed.js'
 import { formatOf, whereParam } from '../../ui/metric/view.js'
+import { nameOf } from '../../ui/names.js'
+import { NoOrders, hasOrders } from '../../ui/noorders.js'
 import { OUTCOMES, RISK, RiskBadge } from '../../ui/risk.js'
 import { Heading } from '../../ui/sortable.js'
 import { Chips, Choice, Search } from './filters.js'
-import { NEWEST, type Selection, describe, search, select, selection, sortWord } from './selection.js'
+import { NEWEST, STATE_NAMES, type Selection, describe, search, select, selection, sortWord } from './selection.js'
 
 const MAX_EXPORTED = 50_000
 
-/** Shows the list. `recent` has the ids of the orders that were last opened in this browser. */
-export function Orders({ recent }: { recent: string[] }) {
-  const chosen = selection()
+export function Orders() {
+  const [chosen, ignored] = selection()
   const path = `/v1/orders?${search(chosen, { sum: true })}`
   const { answer, list, orders, hold, isHeld } = useOrders(path)
   const isFiltered = search({ ...chosen, sort: '' }) !== ''
@@ -49,8 +51,10 @@ export function Orders({ recent }: { recent: string[] }) {
   )
   const empty = list?.meta.partial ? (
     <Skeleton height={240} says="Indexing orders…" />
+  ) : isFiltered && hasOrders() ? (
+    <State icon="inbox" title="No orders match" action={showAll} />
   ) : (
-    <State icon="inbox" title={isFiltered ? 'No orders match' : 'No orders yet'} action={isFiltered && showAll} />
+    <NoOrders />
   )
   return (
     <main class="main" id="main" tabIndex={-1}>
@@ -64,13 +68,14 @@ export function Orders({ recent }: { recent: string[] }) {
       </div>
       <div class="orders-tools">
         <Search q={chosen.q} />
+        <Choice of={chosen} field="state" name="State" badges={STATE_NAMES} />
         <Choice of={chosen} field="risk_status" name="Risk status" badges={RISK} />
         {!chosen.source && <Choice of={chosen} field="outcome" name="Outcome" badges={OUTCOMES} />}
-        <Chips of={chosen} />
+        <Chips of={chosen} ignored={ignored} />
       </div>
       {chosen.q && <Customers prefix={chosen.q} />}
-      {!isFiltered && <Links title="Recently viewed" page="orders" ids={recent} />}
-      <section class="panel" aria-label="Matching orders">
+      {!isFiltered && <Links title="Recently viewed" page="orders" ids={seenOrders()} />}
+      <section class={list ? 'panel' : 'panel pad'} aria-label="Matching orders">
         {!list && [400, 422].includes(answer.error?.status) ? (
           <State icon="filter" title="Can’t list these orders" height={240} action={chosen.sort ? unsort : showAll}>
             {sentenceOf(answer.error.message)}
@@ -261,8 +266,8 @@ function Table({ orders, ...sorting }: TableProps) {
               </td>
               <td class="minor muted">{created(o)}</td>
               <td class="minor">{o.customer_id && <EntityLink of={`customer:${o.customer_id}`} full={false} />}</td>
-              <td class="minor">{o.country}</td>
-              <td class="minor">{o.method}</td>
+              <td class="minor">{o.country && nameOf('country', o.country)}</td>
+              <td class="minor">{o.method && nameOf('method', o.method)}</td>
               <td class="minor muted">{o.decline_code}</td>
               <td class="r b">{totalOf(o)}</td>
             </tr>

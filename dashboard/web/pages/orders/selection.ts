@@ -2,12 +2,15 @@
 import type * as api from 'weir/api'
 import { query } from '../../api.js'
 import * as f from '../../format.js'
-import { conditions, written } from '../../model.js'
+import { conditions, rangeOf, written } from '../../model.js'
+import { facts } from '../../range.js'
 import { go, route } from '../../router.js'
 import { plural, sentence } from '../../say.js'
 import { ordersAt, shownSpan } from '../../store.js'
 import { titleOf } from '../../ui/figures.js'
-import { OPERATORS } from '../../ui/metric/view.js'
+import { OPERATORS, fieldOf, shownFilters } from '../../ui/metric/view.js'
+import type { Filter } from '../../ui/metric/view.js'
+import { nameOf } from '../../ui/names.js'
 
 export interface Selection {
   q: string
@@ -20,7 +23,7 @@ export interface Selection {
   state: string[]
   risk_status: string[]
   outcome: string[]
-  where: [label: string, value: string][]
+  where: Filter[]
   range: string
   from: string
   to: string
@@ -34,7 +37,7 @@ export const NEWEST = '-created_at'
 const SORT_WORDS: Record<string, string> = { created_at: 'oldest', '-total': 'largest', total: 'smallest' }
 export const sortWord = (sort: string) => SORT_WORDS[sort] ?? 'newest'
 
-export const STATES = [
+const STATES = [
   'paid',
   'unpaid',
   'unshipped',
@@ -48,9 +51,10 @@ export const STATES = [
 ]
 
 const STATE_WORDS: Record<string, string> = { dispatched: 'shipped' }
-export const stateWord = (state: string) => STATE_WORDS[state] ?? state
+const stateWord = (state: string) => STATE_WORDS[state] ?? state
+export const STATE_NAMES = Object.fromEntries(STATES.map(state => [state, ['', sentence(stateWord(state))]]))
 
-export function selection(): Selection {
+function inAddress(): Selection {
   const { params } = route.value
   const one = (name: string) => params.get(name) ?? ''
   return {
@@ -72,6 +76,28 @@ export function selection(): Selection {
   }
 }
 
+/** The text fields of the facts that aren't labels of events. */
+const DERIVED = /^(customer(_type)?|main_category|risk_status|weekday|(first_order_)?month|order_id|number|type)$/
+
+/**
+ * Returns what to list, and the filters that don't apply. Those of other pages may need the facts, of which one table
+ * must have them all. The facts have no outcomes.
+ */
+export function selection(): [Selection, ignored: Filter[]] {
+  const s = inAddress()
+  const tables = facts.value?.tables ?? []
+  const kindIn = (table: api.FactCatalogue['tables'][0], one: Filter) =>
+    table.fields.find(field => field.name === fieldOf(one))?.kind
+  const needsFacts = (one: Filter) =>
+    one[0] !== fieldOf(one) || DERIVED.test(one[0]) || tables.some(table => (kindIn(table, one) ?? 'text') !== 'text')
+  if (s.source || !s.where.some(needsFacts)) return [s, []]
+  if (s.metric) return [{ ...s, source: 'facts' }, []]
+  const fitting = tables.map(table => ({ table: table.name, where: s.where.filter(one => kindIn(table, one)) }))
+  const [best] = s.outcome.length ? [] : fitting.sort((a, b) => b.where.length - a.where.length)
+  const where = best?.where ?? s.where.filter(one => !needsFacts(one))
+  return [{ ...s, where, ...(best && { source: 'facts', table: best.table }) }, s.where.filter(w => !where.includes(w))]
+}
+
 const encode = (s: Selection, more: object) => query({ ...s, where: s.where.map(c => written([c])), ...more })
 
 /** Returns the API's query string, in which a named range is resolved to times. */
@@ -79,18 +105,20 @@ export function search(s: Selection, more = {}) {
   const { from, to } = shownSpan()
   const isNamed = s.range && s.range !== 'all' && !s.from && !s.to
   // A running range stays open, because the newest orders are ahead of the watermark.
-  const isOver = s.range.startsWith('last-') || ordersAt().last
-  const times = isNamed && { from: new Date(from).toISOString(), to: isOver ? new Date(to).toISOString() : '' }
+  const { back, ms = Infinity } = rangeOf(s.range)
+  const isOver = back || ordersAt().last
+  const start = !isOver && ms < 86400e3 ? `now-${ms / 1000 - 60}s/1m` : new Date(from).toISOString()
+  const times = isNamed && { from: start, to: isOver ? new Date(to).toISOString() : '' }
   return encode(s, { range: '', ...times, tz: (s.source || s.from || s.to) && f.zone(), ...more })
 }
 
 /** Changes the selection, and returns to its first page unless the change has a cursor. */
 export function select(change: Partial<Selection>, replace = false) {
-  const text = encode({ ...selection(), cursor: '', ...change }, { tz: route.value.params.get('tz') })
+  const text = encode({ ...inAddress(), cursor: '', ...change }, { tz: route.value.params.get('tz') })
   go(text ? `/orders?${text}` : '/orders', replace)
 }
 
-export const labelWord = (label: string) => sentence(label.replace(/_id$/, ''))
+const labelWord = (label: string) => sentence(label.replace(/_id$/, ''))
 
 const all = new Intl.ListFormat('en')
 
@@ -100,18 +128,14 @@ function period({ from, to }: api.OrderList) {
   return start ? `since ${start}` : end ? `before ${end}` : ''
 }
 
-/** Returns the filters to show. A product's id only keeps products of the same name apart. */
-export const shownFilters = ({ where }: Selection) =>
-  where.filter(([label]) => label !== 'product_id' || !where.some(([other]) => other === 'product'))
-
 /**
- * Says what is listed: "12 unpaid orders created since Mar 3 10:00, with country FR or DE". `figure` is the value of
+ * Says what is listed: "12 unpaid orders created since Mar 3 10:00, with country France". `figure` is the value of
  * the selection's metric, if that is known.
  */
 export function describe(s: Selection, list: api.OrderList, figure = '') {
   const values = new Map<string, string[]>()
   for (const field of ['risk_status', 'outcome'] as const) if (s[field].length) values.set(field, s[field])
-  for (const [label, value] of shownFilters(s)) values.set(label, [...(values.get(label) ?? []), value])
+  for (const [label, value] of shownFilters(s.where)) values.set(label, [...(values.get(label) ?? []), value])
   const flags: string[] = []
   const details: string[] = []
   for (const [label, some] of values) {
@@ -119,7 +143,10 @@ export function describe(s: Selection, list: api.OrderList, figure = '') {
     const [word, value, isNot] = [labelWord(field).toLowerCase(), some.join(' or '), operator === '!']
     if (/^(true|false)$/.test(value)) flags.push((value === 'true') === isNot ? 'not ' + word : word)
     else if (value === '(none)') details.push((isNot ? 'a known ' : 'no ') + word)
-    else details.push(`${word}${operator && ' that ' + OPERATORS[operator]} ${value}`)
+    else {
+      const names = operator === '~' ? value : some.map(one => nameOf(field, one)).join(' or ')
+      details.push(`${word}${operator && ' that ' + OPERATORS[operator]} ${names}`)
+    }
   }
   if (s.q) details.push(`“${s.q}” in the order id or as the customer`)
   const when = period(list)

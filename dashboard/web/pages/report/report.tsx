@@ -5,12 +5,16 @@ import * as f from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
 import { Asked, Delta, Mark } from '../../parts.js'
+import { chosenFilters } from '../../range.js'
 import { route, set, to } from '../../router.js'
 import { plural, prose, sentence } from '../../say.js'
 import { Days } from '../../ui/ledger/days.js'
 import { Advice, Amount, Figure, Precision, gotThrough } from '../../ui/ledger/figures.js'
 import { goodShare, needsChange, prevented, sumText } from '../../ui/ledger/figures.js'
 import { Prevented } from '../../ui/ledger/prevented.js'
+import { filterWord, filtersIn, shownFilters } from '../../ui/metric/view.js'
+import { NoOrders, hasOrders } from '../../ui/noorders.js'
+import { Warnings } from '../../ui/notes.js'
 import { Incidents, Sales } from './shop.js'
 
 /** As many rules as fit on a Letter page when all other texts are at their longest. */
@@ -18,10 +22,15 @@ const MAX_RULES = 6
 
 const sundayOf = (monday: string) => new Date(Date.parse(monday) + 6 * 86400e3).toISOString()
 
+/** Reports whether a week has nothing to say about fraud. */
+const isBlank = ({ all, orders, unjudged }: api.Ledger) => !orders.total && !all.matched && !unjudged.orders
+
 export function WeeklyReport() {
   const week = route.value.params.get('week')
   const answer = useLive('/v1/report' + (week ? '?' + query({ week }) : ''))
   const report: api.LedgerReport | null = answer.data
+  const ignored = shownFilters(filtersIn(chosenFilters.value)).map(filterWord).join(', ')
+  const isEmpty = report && !hasOrders() && !report.previous && isBlank(report.ledger)
   const step = (label: string, icon: string, target?: string) => (
     <button class="btn s sq" aria-label={label} disabled={!target} onClick={() => set({ week: target }, false)}>
       <Icon name={icon} size="14" />
@@ -47,8 +56,15 @@ export function WeeklyReport() {
           Print
         </button>
       </div>
+      <Warnings of={[ignored && `This page can’t be filtered by ${ignored}. It covers the whole shop.`]} />
       <Asked of={answer} height={500}>
-        {report && <Sheet of={report} />}
+        {isEmpty ? (
+          <section class="panel pad">
+            <NoOrders />
+          </section>
+        ) : (
+          report && <Sheet of={report} />
+        )}
       </Asked>
     </main>
   )
@@ -83,8 +99,7 @@ function lead({ ledger: { all, orders, unjudged }, before }: api.LedgerReport) {
 }
 
 function Sheet({ of }: { of: api.LedgerReport }) {
-  const { ledger, highlights } = of
-  const notes = [ledger.maturity.text, ...ledger.notes.map(note => note.text)].join(' ')
+  const { ledger } = of
   return (
     <article class="panel report-sheet">
       <header>
@@ -100,6 +115,16 @@ function Sheet({ of }: { of: api.LedgerReport }) {
       <Incidents of={ledger} />
       <h2 class="report-headline">{headline(ledger)}</h2>
       <p class="muted">{lead(of)}</p>
+      {!isBlank(ledger) && <Fraud of={of} />}
+    </article>
+  )
+}
+
+function Fraud({ of }: { of: api.LedgerReport }) {
+  const { ledger, highlights } = of
+  const notes = [ledger.maturity.text, ...ledger.notes.map(note => note.text)].join(' ')
+  return (
+    <>
       <Figures of={of} />
       <Prevented of={ledger.all} />
       <div class="report-columns">
@@ -128,7 +153,7 @@ function Sheet({ of }: { of: api.LedgerReport }) {
         were prevented. {prose(notes)} Days are in {ledger.time_zone} time. Outcomes as of{' '}
         {f.day(Date.parse(ledger.as_of), true)}.
       </footer>
-    </article>
+    </>
   )
 }
 

@@ -4,7 +4,7 @@ import { h } from '../../html.js'
 import { Asked, Panel } from '../../parts.js'
 import { prose } from '../../say.js'
 import { facts } from '../../range.js'
-import { Behind } from '../../ui/notes.js'
+import { Behind, unsaid } from '../../ui/notes.js'
 import type { Filter, View } from '../../ui/metric/view.js'
 import { measureOf } from './measures.js'
 import { fileOf } from './split.js'
@@ -54,7 +54,7 @@ export function Cohorts({ scope, said }: { scope: Scope; said: string[] }) {
       what="share of new customers who ordered again"
       span={12}
       of={[{ ready: !!loaded.data }]}
-      footer={prose([note, ...warnings.filter(w => !said.includes(w))].join(' '))}
+      footer={prose([note, ...unsaid(warnings, said)].join(' '))}
       table={() => fileOf(view, BY, [customers], rows, warnings)}
     >
       <Asked of={loaded}>

@@ -14,6 +14,8 @@ export interface Split {
   many?: boolean
   /** Uses `!:`, because an equality would be an alternative to the user's filter on the same field. */
   where?: string
+  /** It shows how the first column has changed. */
+  compared?: boolean
   span?: number
   note?: string
 }
@@ -25,6 +27,8 @@ export interface Report {
   /** A sum, line by line. The server's bridge to the money captured continues it. */
   statement?: [sign: string, name: string][]
   cohorts?: boolean
+  /** The fields that it can be filtered by, besides those that all tables have. */
+  fields?: string[]
   splits: Split[]
   /** What to say if the shop doesn't send something. */
   without: Partial<Record<Need, string>>
@@ -51,9 +55,10 @@ export const REPORTS: Record<string, Report> = {
         title: 'How people buy',
         by: { 'Payment method': 'method', Channel: 'channel', Coupon: 'coupon', Store: 'store' },
         many: true,
+        compared: true,
         columns: ['total_sales', 'paid_orders'],
       },
-      { id: 'places', title: 'Where they buy', by: PLACES, columns: ['total_sales', 'paid_orders'] },
+      { id: 'places', title: 'Where they buy', by: PLACES, compared: true, columns: ['total_sales', 'paid_orders'] },
     ],
     without: {
       payments: 'weir has received no payments, so it can’t tell what was sold. This report shows all orders placed.',
@@ -62,6 +67,7 @@ export const REPORTS: Record<string, Report> = {
   products: {
     title: 'Products',
     tiles: ['product_sales', 'units_sold', 'refund_rate'],
+    fields: ['product', 'product_id', 'category', 'seller_id'],
     splits: [
       {
         id: 'products',
@@ -69,6 +75,7 @@ export const REPORTS: Record<string, Report> = {
         span: 12,
         by: { Product: 'product,product_id', Category: 'category', Seller: 'seller_id' },
         many: true,
+        compared: true,
         columns: ['product_sales', 'units_sold', 'product_refunds', 'product_refund_rate'],
         note: 'After discounts, without tax. The refund rate is a share of these. A line counts on its last refund’s day.',
       },
@@ -124,6 +131,7 @@ export const REPORTS: Record<string, Report> = {
         id: 'methods',
         title: 'Payments',
         by: { Method: 'method', Country: 'country' },
+        compared: true,
         columns: ['revenue', 'payments_captured', 'payment_success_rate'],
       },
       {

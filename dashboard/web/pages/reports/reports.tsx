@@ -7,18 +7,20 @@ import { useBroken } from '../../recover.js'
 import { route, to } from '../../router.js'
 import { isAboutUnpaid } from '../../ui/figures.js'
 import { lazy } from '../../ui/lazy.js'
+import { NoOrders } from '../../ui/noorders.js'
 import { Warnings } from '../../ui/notes.js'
 import { Controls, addressWith } from '../../ui/metric/controls.js'
 import { pageParams, useCatalogue, watermarkOf } from '../../ui/metric/load.js'
 import type { Catalogue } from '../../ui/metric/load.js'
 import { periodOf } from '../../ui/metric/period.js'
-import { viewIn, whereParam } from '../../ui/metric/view.js'
+import { fieldOf, pageView, whereParam } from '../../ui/metric/view.js'
 import type { Metric } from '../../ui/metric/view.js'
 import { REPORTS } from './declarations.js'
 import type { Report } from './declarations.js'
 import { NEEDS, available } from './measures.js'
 import type { Has, Measure, Need } from './measures.js'
 import { Statement, Tile, UnpaidOrders, bridge, useTotals } from './totals.js'
+import { viewOf } from './values.js'
 
 const Between = lazy(() => import('./between.js').then(m => m.Between))
 const Chart = lazy(() => import('./chart.js').then(m => m.Chart))
@@ -61,10 +63,12 @@ export function Reports({ id }: { id?: string }) {
         <Nothing title="This report doesn’t exist">Choose one of those above.</Nothing>
       ) : !facts.value ? (
         <Nothing title="Couldn’t load the stored orders">Retrying automatically.</Nothing>
+      ) : !facts.value.last_order && facts.value.partial ? (
+        <Nothing title="Loading the orders">Reports appear as soon as weir has read them.</Nothing>
       ) : !facts.value.last_order || !facts.value.figures.length ? (
-        <Nothing title={facts.value.partial ? 'Loading the orders' : 'No orders yet'}>
-          Reports appear as soon as weir has your orders.
-        </Nothing>
+        <section class="panel pad">
+          <NoOrders />
+        </section>
       ) : (
         <Asked of={{ ...received, asOf: null }} height={300}>
           {received.data && <One key={name} report={REPORTS[name]} catalogue={catalogue} has={has} />}
@@ -74,22 +78,32 @@ export function Reports({ id }: { id?: string }) {
   )
 }
 
-/** Returns a figure that stands for the whole report. It has money, and only the fields that every table has. */
-function commonFigure(catalogue: Catalogue): Metric {
+/** Returns a figure that stands for the whole report. It has money, and the fields that all of the report has. */
+function commonFigure(catalogue: Catalogue, own: string[] = []): Metric {
   const [first, ...others] = facts.value!.tables.map(table => table.fields.map(field => field.name))
   // Unlike main_category, category means something else in each table.
   const fields = first.filter(name => name !== 'category' && others.every(names => names.includes(name)))
-  return { ...catalogue.metrics.find(m => m.factsOnly)!, unit: 'money', fields }
+  const table = own.length ? 'items' : 'orders'
+  return {
+    ...catalogue.metrics.find(m => m.factsOnly)!,
+    unit: 'money',
+    normal: false,
+    table,
+    fields: [...fields, ...own],
+  }
 }
 
 function One({ report, catalogue, has }: { report: Report; catalogue: Catalogue; has: Has }) {
-  const view = viewIn(commonFigure(catalogue), pageParams())
+  const view = pageView(commonFigure(catalogue, report.fields), pageParams())
   const scope = { view, catalogue, has }
-  const tiles = available(report.tiles, has)
+  // For the usual refund rate, a category would be the order's rather than the item's.
+  const hasCategory = view.where.some(one => fieldOf(one) === 'category')
+  const names = report.tiles.map(name => (hasCategory && name === 'refund_rate' ? 'product_refund_rate' : name))
+  const tiles = available(names, has)
   const lines = has('payments') ? report.statement : undefined
   const totals = useTotals(
     scope,
-    available([...new Set([...report.tiles, ...(lines ?? []).map(line => line[1])])], has),
+    available([...new Set([...names, ...(lines ?? []).map(line => line[1])])], has),
     lines ? bridge().map(line => line[1]) : [],
   )
   const missing = Object.entries(report.without).flatMap(([need, text]) => (has(need as Need) ? [] : text))
@@ -102,7 +116,11 @@ function One({ report, catalogue, has }: { report: Report; catalogue: Catalogue;
   const said = totals.data?.warnings.filter(text => !isAboutUnpaid(text)) ?? []
   return (
     <>
-      <Controls view={view} period={periodOf(view, watermarkOf(catalogue, view))} catalogue={catalogue} />
+      <Controls
+        view={view}
+        period={periodOf(current ? viewOf(scope, current) : view, watermarkOf(catalogue, view))}
+        catalogue={catalogue}
+      />
       <Warnings of={current ? missing : [...missing, ...said]} />
       <Asked of={totals.error ? { ...totals, asOf: null } : { data: true }}>
         <div class="reports-tiles">

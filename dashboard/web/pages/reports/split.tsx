@@ -2,18 +2,31 @@
 import { useEffect, useState } from 'preact/hooks'
 import * as f from '../../format.js'
 import { Fragment, h } from '../../html.js'
+import { Icon } from '../../icons.js'
 import { conditions } from '../../model.js'
 import { Asked, Panel, State } from '../../parts.js'
 import { facts } from '../../range.js'
 import { route, set } from '../../router.js'
 import { useStores } from '../../stores.js'
-import { prose, sentence } from '../../say.js'
+import { prose } from '../../say.js'
 import { isAboutUnpaid } from '../../ui/figures.js'
+import { Change } from '../../ui/metric/change.js'
+import { addressWith } from '../../ui/metric/controls.js'
 import { MAX_ROWS } from '../../ui/metric/load.js'
 import type { Get } from '../../ui/metric/load.js'
 import type { Period } from '../../ui/metric/period.js'
-import { Behind } from '../../ui/notes.js'
-import { isAverage, valueWord } from '../../ui/metric/view.js'
+import { judge } from '../../ui/metric/ranking.js'
+import { nameOf } from '../../ui/names.js'
+import { Behind, unsaid } from '../../ui/notes.js'
+import {
+  comparisonWord,
+  fieldsOf,
+  filtersIn,
+  isAverage,
+  isNarrowed,
+  narrowed,
+  whereParam,
+} from '../../ui/metric/view.js'
 import type { Filter, View } from '../../ui/metric/view.js'
 import { Bar, Sortable, sorted } from '../../ui/sortable.js'
 import type { Column } from '../../ui/sortable.js'
@@ -29,11 +42,7 @@ const NEAR = 0.75
 
 const BLANKS: Record<string, string> = { coupon: 'No coupon', card_brand: 'Unknown, or no card' }
 
-/** Formats a label. weir's own codes become words, while the shop's values stay as they were sent. */
-function wordOf(field: string, value: string) {
-  if (value === '(none)') return BLANKS[field] ?? valueWord(value)
-  return ['customer_type', 'decline_reason'].includes(field) ? sentence(value) : value
-}
+const wordOf = (field: string, value: string) => (value === '(none)' && BLANKS[field]) || nameOf(field, value)
 
 const limitOf = (row: Row): number | undefined =>
   new Map(Object.entries(facts.value?.dispute_limits ?? {})).get(row.labels.card_brand)
@@ -52,43 +61,76 @@ const LIMIT: Column<Row> = {
   },
 }
 
+/** Returns the column that shows how a measure has changed. */
+const changeColumn = (view: View): Column<Row> => ({
+  name: 'change',
+  word: 'Change',
+  minor: true,
+  value: ({ compared: c }) =>
+    c?.value == null || c.base == null ? null : (c.value - c.base) / (Math.abs(c.base) || 1e-9),
+  cell: ({ compared }) => compared && <Change view={view} row={judge(view, compared)} />,
+})
+
+/** Goes to the top, where the page's new figures and its filters are. The clicked row is about to be replaced. */
+function showTop() {
+  scrollTo(0, 0)
+  document.getElementById('main')?.focus({ preventScroll: true })
+}
+
 function columnsOf(
-  view: View,
+  scope: Scope,
   word: string,
   by: string[],
   measures: Measure[],
   rows: Row[],
   span: Span,
 ): Column<Row>[] {
-  const [first] = measures
+  const [{ view }, [first]] = [scope, measures]
   const slice = (row: Row) => by.map((field): Filter => [field, row.labels[field]])
   // The id only keeps products of the same name apart.
-  const nameOf = (row: Row) =>
+  const titleOf = (row: Row) =>
     by
       .filter(field => field !== 'product_id')
       .map(field => wordOf(field, row.labels[field]))
       .join(' · ')
   const size = (row: Row) => (first.unit === 'time' ? 0 : Math.max(0, row.values[first.name] ?? 0))
   const most = Math.max(...rows.map(size))
-  const name = (row: Row) => (
-    <Behind href={ordersOf(view, first, span, slice(row))}>
-      {most > 0 && <Bar share={size(row) / most} />}
-      <bdi title={row.labels.product_id}>{nameOf(row)}</bdi>
-    </Behind>
-  )
+  const where = filtersIn(route.value.params.getAll('where'))
+  const canFilter = by.every(field => field !== 'order_id' && fieldsOf(view.metric).includes(field))
+  function name(row: Row) {
+    const isOn = canFilter && isNarrowed(where, slice(row))
+    const text = (
+      <>
+        {most > 0 && <Bar share={size(row) / most} />}
+        <bdi title={row.labels.product_id}>{titleOf(row)}</bdi>
+        {isOn && <Icon name="x" size="12" />}
+      </>
+    )
+    if (!canFilter) return <Behind href={ordersOf(view, first, span, slice(row))}>{text}</Behind>
+    const href = addressWith({ where: whereParam(narrowed(where, slice(row))) })
+    return (
+      <a class="plain" href={href} title={(isOn ? 'Remove filter ' : 'Filter by ') + titleOf(row)} onClick={showTop}>
+        {text}
+      </a>
+    )
+  }
+  const isCompared = rows.some(row => row.compared?.base != null)
+  const [lead, ...others] = measures.map((m, i): Column<Row> => ({
+    name: m.name,
+    word: m.title,
+    minor: i > 0 && i < measures.length - 1,
+    value: row => row.values[m.name],
+    cell: row => (
+      <span class={i ? '' : 'b'}>
+        <Value view={view} of={m} value={row.values[m.name]} span={span} slice={slice(row)} />
+      </span>
+    ),
+  }))
   return [
-    { name: by[0], word, text: true, value: nameOf, cell: name },
-    ...measures.map((m, i): Column<Row> => ({
-      name: m.name,
-      word: m.title,
-      minor: i > 0 && i < measures.length - 1,
-      value: row => row.values[m.name],
-      cell: row => (
-        <span class={i ? '' : 'b'}>
-          <Value view={view} of={m} value={row.values[m.name]} span={span} slice={slice(row)} />
-        </span>
-      ),
-    })),
+    { name: by[0], word, text: true, value: titleOf, cell: name },
+    lead,
+    ...(isCompared ? [changeColumn(viewOf(scope, first))] : []),
+    ...others,
     ...(first.name === 'dispute_rate' ? [LIMIT] : []),
   ]
 }
@@ -98,21 +140,35 @@ export function fileOf(view: View, by: string[], measures: Measure[], rows: Row[
   const { currency, exponent } = currencyOf(view)
   const units: Record<string, string> = { money: ` (${currency})`, seconds: ' (seconds)' }
   const cell = (m: Measure, value: number | null) => (value && m.unit === 'money' ? f.major(value, exponent) : value)
+  const heading = (word: string, m: Measure) => ({
+    word: word + (units[m.unit] ?? ''),
+    r: true,
+    time: m.unit === 'time',
+  })
+  const compared = rows.some(row => row.compared?.base != null) ? [measures[0]] : []
   return {
     name: [measures[0].name, ...by].join('-'),
     warnings,
-    head: [...by, ...measures.map(m => ({ word: m.title + (units[m.unit] ?? ''), r: true, time: m.unit === 'time' }))],
-    rows: rows.map(row => [...by.map(field => row.labels[field]), ...measures.map(m => cell(m, row.values[m.name]))]),
+    head: [...by, ...measures.map(m => heading(m.title, m)), ...compared.map(m => heading(comparisonWord(view), m))],
+    rows: rows.map(row => [
+      ...by.map(field => row.labels[field]),
+      ...measures.map(m => cell(m, row.values[m.name])),
+      ...compared.map(m => cell(m, row.compared?.base ?? null)),
+    ]),
   }
 }
 
 /** Loads a table's columns, and joins them by their labels. With `sort`, the server picks the rows of the first ones. */
 async function loadRows(get: Get, scope: Scope, measures: Measure[], period: Period, by: string[], sort?: string) {
-  const first = sort
-    ? await loadFormulas(get, scope.view, measures, period, { by: by.join(), sort, limit: MAX_ROWS })
-    : null
+  const plain = { ...scope, view: { ...scope.view, compare: 'none' } }
+  const [first, compared] = await Promise.all([
+    sort ? loadFormulas(get, scope.view, measures, period, { by: by.join(), sort, limit: MAX_ROWS }) : null,
+    scope.view.compare === 'none' ? null : loadMeasure(get, scope, measures[0], period, by),
+  ])
+  const keyOf = (labels: Row['labels']) => JSON.stringify(by.map(field => labels[field]))
+  const changes = new Map(compared?.figures.map(figure => [keyOf(figure.labels), figure]))
   const loadOne = async (m: Measure) => {
-    const { figures, warnings, isCut, answer } = await loadMeasure(get, scope, m, period, by)
+    const { figures, warnings, isCut, answer } = await loadMeasure(get, plain, m, period, by)
     const rows = figures.map(({ labels, value, count }): Row => ({
       labels,
       values: { [m.name]: m.counts ? count : value },
@@ -130,8 +186,9 @@ async function loadRows(get: Get, scope: Scope, measures: Measure[], period: Per
   )
   const rows = new Map<string, Row>()
   for (const { labels, values } of parts.flatMap(part => part.rows)) {
-    const key = JSON.stringify(by.map(field => labels[field]))
-    rows.set(key, { labels, values: { ...(rows.get(key)?.values ?? Object.fromEntries(blanks)), ...values } })
+    const key = keyOf(labels)
+    const known = rows.get(key)?.values ?? Object.fromEntries(blanks)
+    rows.set(key, { labels, values: { ...known, ...values }, compared: changes.get(key) })
   }
   const cut = others[0]?.isCut && !first ? [`Only the ${MAX_ROWS} largest rows are listed and sorted.`] : []
   const warnings = [...new Set([...parts.flatMap(part => part.warnings), ...cut])]
@@ -147,12 +204,14 @@ export function SplitTable({ scope, split, said }: { scope: Scope; split: Split;
   const measures = available(split.columns, scope.has)
   const view = {
     ...scope.view,
-    compare: 'none',
+    compare: split.compared ? scope.view.compare : 'none',
     where: [...scope.view.where, ...(conditions(split.where) as Filter[])],
   }
   const usual = (split.ascending ? '' : '-') + measures[0].name
   const [chosen, setSort] = useState('')
-  const sort = ['limit', by[0], ...measures.map(m => m.name)].includes(chosen.replace('-', '')) ? chosen : usual
+  const sort = ['limit', 'change', by[0], ...measures.map(m => m.name)].includes(chosen.replace('-', ''))
+    ? chosen
+    : usual
   const [limit, setLimit] = useState(FIRST_ROWS)
   // The server must sort if it has more rows than it returns.
   const [isCut, setCut] = useState(false)
@@ -168,7 +227,7 @@ export function SplitTable({ scope, split, said }: { scope: Scope; split: Split;
     if (data) setCut(data.isCut)
   }, [data])
   const rows = data?.rows.filter(row => measures.some(m => row.values[m.name])) ?? []
-  const columns = data ? columnsOf(view, word, by, measures, rows, data.period) : []
+  const columns = data ? columnsOf(own, word, by, measures, rows, data.period) : []
   const warnings = data?.warnings ?? []
   const choice = choices.length > 1 && (
     <div class="seg s" role="group" aria-label={split.title + ', by'}>
@@ -186,7 +245,7 @@ export function SplitTable({ scope, split, said }: { scope: Scope; split: Split;
       span={split.span ?? 6}
       controls={choice}
       of={[{ ready: !!data }]}
-      footer={prose([split.note, ...warnings.filter(w => !said.includes(w) && !isAboutUnpaid(w))].join(' ').trim())}
+      footer={prose([split.note, ...unsaid(warnings, said).filter(w => !isAboutUnpaid(w))].join(' ').trim())}
       table={() => fileOf(view, by, measures, sorted(rows, columns, sort), warnings)}
     >
       <Asked of={loaded}>

@@ -1,15 +1,17 @@
 // A report's totals, compared with the earlier period: as tiles, and as a statement.
+import * as f from '../../format.js'
 import { h } from '../../html.js'
 import { AsOf, Asked, Panel } from '../../parts.js'
 import { facts, figureOf } from '../../range.js'
 import { Unpaid } from '../../ui/caveats.js'
 import { Change } from '../../ui/metric/change.js'
+import { comparisonWord, fieldOf } from '../../ui/metric/view.js'
 import { judge } from '../../ui/metric/ranking.js'
 import type { Figure } from '../../ui/metric/ranking.js'
 import type { Report } from './declarations.js'
 import { available, measureOf } from './measures.js'
 import type { Measure } from './measures.js'
-import { Value, loadMeasure, ordersOf, useAnswers, viewOf, write } from './values.js'
+import { Value, currencyOf, loadMeasure, ordersOf, useAnswers, viewOf, write } from './values.js'
 import type { Scope } from './values.js'
 
 type Lines = NonNullable<Report['statement']>
@@ -19,7 +21,8 @@ export const bridge = (): Lines => facts.value!.bridge.slice(1).map(line => [lin
 
 /** Loads the measures with their comparison, and `plain` ones without. */
 export function useTotals(scope: Scope, compared: Measure[], plain: string[]) {
-  const others = [...plain, 'unpaid_orders', 'unpaid_value'].filter(figureOf).map(measureOf)
+  const isOfItems = scope.view.where.some(one => /^(product|category|seller_id)/.test(fieldOf(one)))
+  const others = [...plain, ...(isOfItems ? [] : ['unpaid_orders', 'unpaid_value'])].filter(figureOf).map(measureOf)
   const uncompared = { ...scope, view: { ...scope.view, compare: 'none' } }
   const all = [...compared, ...others]
   return useAnswers(scope, all, async (get, period) => {
@@ -76,6 +79,25 @@ export function UnpaidOrders({ scope: { view }, totals: { data } }: { scope: Sco
   return <Unpaid orders={orders?.value} value={value} href={ordersOf(view, measureOf('unpaid_orders'), data.period)} />
 }
 
+const OPERATIONS: Record<string, string> = { '+': 'plus', '−': 'minus', '=': 'equals' }
+
+/** Returns a statement in the form that Panel saves as CSV. */
+function fileOf({ view }: Scope, lines: Lines, { figures, earlier, warnings }: NonNullable<Totals['data']>) {
+  const { currency, exponent } = currencyOf(view)
+  const major = (minor?: number | null) => (minor == null ? null : f.major(minor, exponent))
+  const columns = ['Amount', ...(earlier ? [comparisonWord(view)] : [])]
+  return {
+    name: 'sales-statement',
+    warnings,
+    head: ['Operation', 'Figure', ...columns.map(word => ({ word: `${word} (${currency})`, r: true }))],
+    rows: lines.map(([sign, name]) => [
+      OPERATIONS[sign],
+      measureOf(name).title,
+      ...[figures[name]?.value, figures[name]?.base].slice(0, columns.length).map(major),
+    ]),
+  }
+}
+
 export function Statement({ scope, lines, totals }: { scope: Scope; lines: Lines; totals: Totals }) {
   const { data } = totals
   const isSplit = available(['taxes', 'shipping', 'discounts'], scope.has).length === 3
@@ -89,6 +111,8 @@ export function Statement({ scope, lines, totals }: { scope: Scope; lines: Lines
       span={5}
       title={rest.length ? 'From gross sales to money captured' : 'From gross sales to sales'}
       footer={footer}
+      of={[{ ready: !!data }]}
+      table={() => fileOf(scope, [...lines, ...rest], data!)}
     >
       <Asked of={totals}>
         <table class="tbl flush reports-statement">

@@ -7,11 +7,12 @@ import { ordersLink } from '../../links.js'
 import { shop } from '../../shop.js'
 import { NONE_KNOWN } from '../../ui/figures.js'
 import { Behind } from '../../ui/notes.js'
-import { iso, loadFigures, onlyCurrency, pageParams, useLoaded } from '../../ui/metric/load.js'
+import { loadFigures, onlyCurrency, pageParams, sliding, timeParam, useLoaded } from '../../ui/metric/load.js'
 import type { Catalogue, Get } from '../../ui/metric/load.js'
 import type { Period } from '../../ui/metric/period.js'
 import { byLabel, formatOf, viewIn, whereParam } from '../../ui/metric/view.js'
 import type { Filter, View } from '../../ui/metric/view.js'
+import type { Figure } from '../../ui/metric/ranking.js'
 import { FORMULAS } from './measures.js'
 import type { Has, Measure } from './measures.js'
 
@@ -28,6 +29,8 @@ export type Span = { from: number; to: number }
 export interface Row {
   labels: Record<string, string>
   values: Record<string, number | null>
+  /** The first measure, with its value in the earlier period. */
+  compared?: Figure
 }
 
 /** Keeps answers from the facts current, as Explore does. `question` has all that `load` reads besides the view. */
@@ -52,10 +55,11 @@ export async function loadFormulas(get: Get, view: View, measures: Measure[], sp
   const [{ name, allTime }] = measures
   const [table, formulas] = Object.entries(FORMULAS).find(([, formulas]) => name in formulas)!
   const own = measures.filter(m => m.name in formulas)
+  const { from, to } = sliding(span, span)
   const params = {
     value: own.map(m => `${m.name}=${formulas[m.name]}`),
     where: whereParam(view.where),
-    ...(!allTime && { from: iso(span.from), to: iso(span.to) }),
+    ...(!allTime && { from: timeParam(from), to: timeParam(to) }),
     time: name === 'product_sales' ? 'sold_at' : '',
     tz: f.zone(),
     convert: !onlyCurrency(view),

@@ -6,7 +6,7 @@ import * as f from '../../format.js'
 import { ordersLink } from '../../links.js'
 import { written } from '../../model.js'
 import { facts, figureOf, lastOrder } from '../../range.js'
-import { sentence } from '../../say.js'
+import { nameOf } from '../../ui/names.js'
 import { catalogue, fresh, metricOf, openedAt, ordersAt } from '../../store.js'
 import { shop } from '../../shop.js'
 import { NONE_KNOWN, SALES, isUnpaid, shown, titleOf } from '../../ui/figures.js'
@@ -180,15 +180,6 @@ export const isNamed = (value?: string) => !!value && value !== '(none)' && valu
 
 /** Returns the color for a share of payments that succeed. */
 export const successTone = (share: number) => (share < 0.5 ? 'bad' : share < 0.8 ? 'warn' : 'good')
-
-const countries = new Intl.DisplayNames('en', { type: 'region' })
-const METHODS = new Map(Object.entries({ paypal: 'PayPal', apple_pay: 'Apple Pay', google_pay: 'Google Pay' }))
-
-/** Returns a label's value as people say it. */
-export function nameOf(label: string, value: string): string {
-  if (label === 'country' && /^[A-Z]{2}$/.test(value)) return countries.of(value) ?? value
-  return label === 'method' ? (METHODS.get(value) ?? sentence(value)) : value
-}
 
 /** Names a slice, such as "PayPal in France". */
 export function sliceName({ country, ...rest }: Labels) {

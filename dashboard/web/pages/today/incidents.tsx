@@ -13,7 +13,8 @@ import { estimate, isOfConnection } from '../../ui/items.js'
 import { exploreLink, ordersLink } from '../../links.js'
 import { hasRole } from '../../session.js'
 import { IncidentChart, isCharted } from './charts.js'
-import { type Day, HOUR, type Labels, nameOf, sliceName, timeOn } from './figures.js'
+import { nameOf } from '../../ui/names.js'
+import { type Day, HOUR, type Labels, sliceName, timeOn } from './figures.js'
 
 const REASONS = {
   sale: 'A sale or a campaign',

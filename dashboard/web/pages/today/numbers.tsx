@@ -7,7 +7,8 @@ import { plural } from '../../say.js'
 import { exploreLink, ordersLink } from '../../links.js'
 import { coverageNote } from '../../shop.js'
 import { SALES } from '../../ui/figures.js'
-import { type Day, SUCCESS, earlierWord, isNamed, nameOf, ordersOf, reportLink, soFar, timeOn } from './figures.js'
+import { nameOf } from '../../ui/names.js'
+import { type Day, SUCCESS, earlierWord, isNamed, ordersOf, reportLink, soFar, timeOn } from './figures.js'
 import { type Totals, successTone, useEarlier, useMetric } from './figures.js'
 
 const MAX_COUNTRIES = 6

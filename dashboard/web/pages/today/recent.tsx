@@ -9,7 +9,8 @@ import { ordersLink } from '../../links.js'
 import { coverageNote, shop } from '../../shop.js'
 import { fresh, metricOf } from '../../store.js'
 import { SALES, isUnpaid, shown, titleOf } from '../../ui/figures.js'
-import { MINUTE, SUCCESS, isNamed, nameOf, successTone, useMetric, writer } from './figures.js'
+import { nameOf } from '../../ui/names.js'
+import { MINUTE, SUCCESS, isNamed, successTone, useMetric, writer } from './figures.js'
 
 const RECENT = 30
 const FROM = `wall-${RECENT}m`

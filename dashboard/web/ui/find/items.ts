@@ -2,6 +2,7 @@
 import type * as api from 'weir/api'
 import { query } from '../../api.js'
 import { exact, stamp } from '../../format.js'
+import { withRange } from '../../range.js'
 import { to } from '../../router.js'
 import { STATUS, entityOf, entityPath, kindIcon, kindWord, plural, sentence } from '../../say.js'
 import { ORDER_STATUS } from '../feed.js'
@@ -71,6 +72,8 @@ export const pageActions = () => [
   ...(hasRole('analyst') ? [action('plus', 'New rule', '/rules/new', 'create add')] : []),
   ...(hasRole('analyst') ? [action('bell', 'New monitor', '/monitors/new', 'create add alerting')] : []),
   ...(hasRole('admin') ? [action('metric', 'New metric', '/metric-definitions/new', 'create add')] : []),
+  action('metric', 'Open the board', withRange('/overview'), 'dashboards boards panels'),
+  action('tv', 'Open the wall screen', '/?wall=1', 'tv office fullscreen'),
   action('list', 'Open the block list', '/lists?list=block', 'blocked unblock'),
 ]
 

@@ -1,14 +1,16 @@
-// What the search dialog finds besides ids and pages: figures, rules, products, coupons and amounts.
+// What the search dialog finds besides ids and pages: figures, rules, ranges, filters, products, coupons and amounts.
 import { useEffect, useState } from 'preact/hooks'
 import type * as api from 'weir/api'
 import { ask, query, useAsk } from '../../api.js'
-import { written } from '../../model.js'
-import { facts, withRange } from '../../range.js'
-import { to } from '../../router.js'
+import { RANGES, written } from '../../model.js'
+import { chosenFilters, facts, hasRange, withRange } from '../../range.js'
+import { route, to } from '../../router.js'
 import { RULE_STATE, plural, sentence } from '../../say.js'
 import { catalogue } from '../../store.js'
 import { hasCases } from '../inbox.js'
 import { isOffered, titleOf } from '../figures.js'
+import { filterWord, filtersIn, whereParam } from '../metric/view.js'
+import type { Filter } from '../metric/view.js'
 import { type Item, matching } from './items.js'
 
 const EACH = 5
@@ -43,6 +45,45 @@ function figures(): Item[] {
     ].join(' '),
     href: withRange(to('explore', name)),
   }))
+}
+
+/** Returns the open page's address with some changes, or that of the Sales report if it has no range and filters. */
+function changed(changes: Record<string, string[]>) {
+  const url = new URL(
+    hasRange() ? `${to(...route.value.path)}?${route.value.params}` : withRange('/reports'),
+    location.href,
+  )
+  for (const [name, values] of Object.entries({ ...changes, cursor: [] })) {
+    url.searchParams.delete(name)
+    for (const value of values) url.searchParams.append(name, value)
+  }
+  return url.pathname + url.search
+}
+
+const ranges = (): Item[] =>
+  RANGES.map(({ name, label }) => ({
+    group: 'Time ranges',
+    icon: 'clock',
+    name: label,
+    href: changed({ range: [name], from: [], to: [], step: [] }),
+  }))
+
+const FILTERS = ['country', 'method', 'channel']
+const FILTER_VALUES = '/v1/facts/orders?' + query({ by: FILTERS.join(), sort: '-count', limit: 2000 })
+
+/** Returns an item for each country, payment method and channel that the shop's orders have. */
+function filters(rows: api.FactRow[] = []): Item[] {
+  const where = filtersIn(hasRange() ? route.value.params.getAll('where') : chosenFilters.value)
+  const all = FILTERS.flatMap(field => [...new Set(rows.map(row => row.labels[field]))].map((v): Filter => [field, v]))
+  return all
+    .filter(([, value]) => value !== '(none)')
+    .map(one => ({
+      group: 'Filter by',
+      icon: 'filter',
+      name: filterWord(one),
+      words: one[1],
+      href: changed({ where: whereParam([...where.filter(([label]) => label !== one[0]), one]) }),
+    }))
 }
 
 const ruleItem = (r: api.Rule): Item => ({
@@ -137,11 +178,17 @@ export function useMore(text: string) {
   }, [scanned])
   const isCurrent = reply.text === scanned
   // A number is an order's id or an amount, even if it occurs in the description of a figure or a rule.
-  const lists: Item[][] = /\p{L}{2}/u.test(text) ? [figures(), rules.data?.rules.map(ruleItem) ?? []] : []
+  const isWord = /\p{L}{2}/u.test(text)
+  const needsValues = isWord && !!facts.value?.last_order
+  const values = useAsk(needsValues ? FILTER_VALUES : null)
+  const lists: Item[][] = isWord
+    ? [figures(), rules.data?.rules.map(ruleItem) ?? [], ranges(), filters(values.data?.rows)]
+    : []
+  const isLoading = (hasCases.value && !rules.data && !rules.error) || (needsValues && !values.data && !values.error)
   return {
     named: lists.flatMap(list => matching(list, text).slice(0, EACH)),
     stored: isCurrent ? reply.items : [],
     failed: isCurrent && reply.failed,
-    pending: !!text && ((!!scanned && !isCurrent) || (hasCases.value && !rules.data && !rules.error)),
+    pending: !!text && ((!!scanned && !isCurrent) || isLoading),
   }
 }

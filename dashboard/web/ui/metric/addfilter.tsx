@@ -6,10 +6,11 @@ import * as f from '../../format.js'
 import { h } from '../../html.js'
 import { Dialog, sentenceOf } from '../../parts.js'
 import { shownSpan } from '../../store.js'
-import { FieldOptions, fieldIn } from './fields.js'
+import { nameOf } from '../names.js'
+import { FieldOptions, fieldIn, tableOf } from './fields.js'
 import { iso } from './load.js'
 import { overlaps } from './period.js'
-import { OPERATORS, fieldsOf, valueWord } from './view.js'
+import { OPERATORS, fieldsOf } from './view.js'
 import type { Filter, Metric, View } from './view.js'
 
 const MAX_SUGGESTIONS = 200
@@ -21,7 +22,7 @@ function valuesPath(metric: Metric, by: string) {
     return `/v1/metrics/${metric.name}?` + query({ ...(overlaps(metric) ? { from: 'now-1h' } : { window: 'all' }), by })
   const { from, to } = shownSpan()
   const range = { from: iso(from), to: iso(to), tz: f.zone() }
-  return `/v1/facts/${metric.table}?` + query({ by, ...range, sort: '-count', limit: MAX_SUGGESTIONS + 1 })
+  return `/v1/facts/${tableOf(metric, by)?.name}?` + query({ by, ...range, sort: '-count', limit: MAX_SUGGESTIONS + 1 })
 }
 
 function operatorsOf(kind?: string) {
@@ -30,7 +31,7 @@ function operatorsOf(kind?: string) {
 }
 
 interface Props {
-  view: View
+  view: Pick<View, 'metric'>
   onAdd: (filter: Filter) => void
   onClose: () => void
 }
@@ -45,8 +46,10 @@ export function AddFilter({ view: { metric }, onAdd, onClose }: Props) {
   const isListed = !field || (['text', 'flag'].includes(field.kind) && !field.personal)
   const known = useAsk(isListed ? valuesPath(metric, label) : null)
   const rows: Pick<api.Series, 'labels'>[] = known.data?.series ?? known.data?.rows ?? []
-  const values = [...new Set(rows.map(r => r.labels[label]))].sort()
-  const options = values.slice(0, MAX_SUGGESTIONS).map(v => <option value={v}>{valueWord(v)}</option>)
+  const values = [...new Set(rows.map(r => r.labels[label]))].sort((a, b) =>
+    nameOf(label, a).localeCompare(nameOf(label, b)),
+  )
+  const options = values.slice(0, MAX_SUGGESTIONS).map(v => <option value={v}>{nameOf(label, v)}</option>)
   const isTyped =
     !isListed || operator === '~' || known.error || (known.data && !values.length) || values.length > MAX_SUGGESTIONS
   const submit = (e: Event) => {

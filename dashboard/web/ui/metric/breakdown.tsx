@@ -8,7 +8,6 @@ import { Asked, Panel, State } from '../../parts.js'
 import { Bar, Sortable, sorted } from '../sortable.js'
 import type { Column } from '../sortable.js'
 import { Change } from './change.js'
-import { comparisonWord, inFile } from './chart.js'
 import { Behind, Warnings } from '../notes.js'
 import { MAX_ROWS, loadFigures, useLoaded } from './load.js'
 import type { Get } from './load.js'
@@ -16,8 +15,9 @@ import { useOrdersLink } from './orders.js'
 import type { Period } from './period.js'
 import { rank } from './ranking.js'
 import type { Row } from './ranking.js'
-import { titleOf } from '../figures.js'
-import { formatOf, isAdditive, isAverage, isLive, valueWord } from './view.js'
+import { isAboutUnpaid, titleOf } from '../figures.js'
+import { nameOf } from '../names.js'
+import { comparisonWord, formatOf, hasNormal, inFile, isAdditive, isAverage } from './view.js'
 import type { Filter, View } from './view.js'
 
 const FIRST_ROWS = 12
@@ -38,7 +38,8 @@ async function loadReasons(get: Get, view: View, period: Period, catalogue: api.
     const by = [...new Set([...view.by, ...metric.labels.filter(label => label === 'decline_code')])]
     const { figures } = await loadFigures(get, { ...view, metric, compare: 'none' }, period, catalogue, by)
     for (const { labels, count } of figures) {
-      const word = metric.name === 'payments_failed' ? valueWord(labels.decline_code ?? '(none)') : 'no response'
+      const word =
+        metric.name === 'payments_failed' ? nameOf('decline_code', labels.decline_code ?? '(none)') : 'no response'
       if (count > (reasons.get(keyOf(view, labels))?.count ?? 0)) reasons.set(keyOf(view, labels), { word, count })
     }
   }
@@ -47,8 +48,8 @@ async function loadReasons(get: Get, view: View, period: Period, catalogue: api.
 
 const keyOf = (view: View, labels: Row['labels']) => JSON.stringify(view.by.map(label => labels[label]))
 
-const nameOf = (view: View, { labels, name }: Row) =>
-  view.by.map(label => (label === 'product_id' && name) || valueWord(labels[label])).join(' · ')
+const titleOfRow = (view: View, { labels, name }: Row) =>
+  view.by.map(label => (label === 'product_id' && name) || nameOf(label, labels[label])).join(' · ')
 
 const differenceOf = ({ value, base }: Row) => (value == null || base == null ? null : value - base)
 
@@ -87,11 +88,11 @@ function useColumns({ view, narrow }: Props, data?: Rows | null): Column<Row>[] 
       name: 'name',
       word: view.by.map(titleOf).join(' · '),
       text: true,
-      value: row => (view.by[0] === 'weekday' ? WEEKDAYS.indexOf(row.labels.weekday) : '') + nameOf(view, row),
+      value: row => (view.by[0] === 'weekday' ? WEEKDAYS.indexOf(row.labels.weekday) : '') + titleOfRow(view, row),
       cell: row => (
-        <a class="plain" href={narrow(filtersOf(view, row))} title={'Filter by ' + nameOf(view, row)}>
+        <a class="plain" href={narrow(filtersOf(view, row))} title={'Filter by ' + titleOfRow(view, row)}>
           {isComparable && most > 0 && <Bar share={(row.value ?? 0) / most} />}
-          <bdi>{nameOf(view, row)}</bdi>
+          <bdi>{titleOfRow(view, row)}</bdi>
         </a>
       ),
     },
@@ -213,14 +214,15 @@ export function WorstRows(props: Props) {
 
 interface PanelProps extends Props {
   choice?: ComponentChildren
+  /** A chart of the same figure already says which orders aren't known to be paid. */
+  hasChart?: boolean
   /** A column's name, after a minus for descending order, or `worst`. */
   sort?: string | null
   onSort: (sort: string) => void
 }
 
-export function Breakdown({ view: asked, catalogue, narrow, choice, sort: chosen, onSort }: PanelProps) {
-  // Only the stream knows what is normal.
-  const view = asked.compare === 'normal' && !isLive(asked, asked.by) ? { ...asked, compare: 'week' } : asked
+export function Breakdown({ view: asked, catalogue, narrow, choice, hasChart, sort: chosen, onSort }: PanelProps) {
+  const view = asked.compare === 'normal' && !hasNormal(asked, asked.by) ? { ...asked, compare: 'week' } : asked
   const loaded = useLoaded(view, catalogue, loadRows)
   const [isOpen, setOpen] = useState(false)
   const { data } = loaded
@@ -246,7 +248,7 @@ export function Breakdown({ view: asked, catalogue, narrow, choice, sort: chosen
       span={12}
       controls={worst}
       choice={choice}
-      strip={<Warnings of={warnings} />}
+      strip={<Warnings of={warnings.filter(w => !hasChart || !isAboutUnpaid(w))} />}
       of={[{ ready: !!data }]}
       table={() => fileOf(view, sorted(rows, columns, sort), warnings)}
     >

@@ -17,18 +17,15 @@ import { overlaps, periodOf } from './period.js'
 import type { Period } from './period.js'
 import { isUnsettled, judge } from './ranking.js'
 import { NONE_KNOWN, titleOf } from '../figures.js'
-import { COMPARISONS, QUANTILES, formatOf, isAverage } from './view.js'
+import { QUANTILES, comparisonWord, formatOf, inFile, isAverage } from './view.js'
 import type { View } from './view.js'
 
-export const comparisonWord = (view: View) => COMPARISONS[view.compare as keyof typeof COMPARISONS]
-export const spanWord = ({ from, to, until, step }: Period) =>
-  until === to && step.ms < 86400e3 ? f.period(from, to) : f.span(from, Math.max(from + 1, until), step.ms)
+export const spanWord = ({ from, to, until, step, bounds }: Period) =>
+  until === to && step.ms < 86400e3
+    ? f.period(from, to)
+    : f.span(from, Math.max(from + 1, until), from === bounds[0] ? step.ms : 0)
 
 type OrdersOf = ReturnType<typeof useOrdersLink>
-
-/** Converts a value for a file: money is in major units there. */
-export const inFile = (view: View, exponent: number, value: unknown) =>
-  value == null ? null : view.metric.unit === 'money' ? f.major(Math.round(Number(value)), exponent) : Number(value)
 
 function tableOf(view: View, { points, warnings, figures: [total] }: Chart, ordersOf: OrdersOf) {
   const isMoney = view.metric.unit === 'money'

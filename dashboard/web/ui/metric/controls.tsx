@@ -1,20 +1,17 @@
 // The controls of Explore and the reports. Each of them changes the address, and nothing else.
-import { useState } from 'preact/hooks'
 import type * as api from 'weir/api'
 import { query } from '../../api.js'
 import { h } from '../../html.js'
 import { Icon } from '../../icons.js'
 import { go, route, to } from '../../router.js'
 import { shop } from '../../shop.js'
-import { lazy } from '../lazy.js'
+import { Filters } from './filters.js'
 import { iso, onlyCurrency } from './load.js'
 import { overlaps } from './period.js'
 import type { Period } from './period.js'
-import { COMPARISONS, QUANTILES, fieldsOf, filterWord, hasNormal, mayHaveMoney, whereParam } from './view.js'
+import { COMPARISONS, QUANTILES, hasNormal, mayHaveMoney, whereParam } from './view.js'
 import type { Filter, View } from './view.js'
 import type { ComponentChildren } from 'preact'
-
-const AddFilter = lazy(() => import('./addfilter.js').then(m => m.AddFilter))
 
 type Changes = Record<string, string | string[]>
 
@@ -28,7 +25,7 @@ export function addressWith(changes: Changes, page = to(...route.value.path)) {
 
 export const change = (changes: Changes) => go(addressWith(changes), false)
 export const zoom = (from: number, to: number) => change({ range: '', from: iso(from), to: iso(to), step: '' })
-const filter = (where: Filter[]) => change({ where: whereParam(where) })
+export const filter = (where: Filter[]) => change({ where: whereParam(where) })
 
 interface PickProps {
   label: string
@@ -60,12 +57,11 @@ interface Props {
 }
 
 export function Controls({ view, period, catalogue }: Props) {
-  const { metric, where } = view
-  const [asking, setAsking] = useState(false)
+  const { metric, where, ignored = [] } = view
   const currencies = new Set([...catalogue.overview.currencies.map(c => c.currency), onlyCurrency(view)])
   currencies.delete('')
   const { base_currency: base, rates } = shop.value
-  const others = where.filter(([label]) => label !== 'currency')
+  const others = [...where, ...ignored].filter(([label]) => label !== 'currency')
   return (
     <div class="chips wrap explore-controls" role="group" aria-label="Comparison and filters">
       {period && period.steps.length > 1 && (
@@ -100,27 +96,7 @@ export function Controls({ view, period, catalogue }: Props) {
           onPick={currency => filter(currency ? [...others, ['currency', currency]] : others)}
         />
       )}
-      {where.map(one => (
-        <span class="chip on" key={one.join(':')}>
-          <bdi class="ell">{filterWord(one)}</bdi>
-          <button aria-label={'Remove filter ' + filterWord(one)} onClick={() => filter(where.filter(w => w !== one))}>
-            <Icon name="x" size="12" />
-          </button>
-        </span>
-      ))}
-      {fieldsOf(metric).length > 0 && (
-        <button class="chip add" aria-haspopup="dialog" onClick={() => setAsking(true)}>
-          <Icon name="plus" size="12" />
-          Filter
-        </button>
-      )}
-      {asking && (
-        <AddFilter
-          view={view}
-          onAdd={one => filter([...where.filter(w => w.join() !== one.join()), one])}
-          onClose={() => setAsking(false)}
-        />
-      )}
+      <Filters metric={metric} where={where} ignored={ignored} onChange={filter} />
     </div>
   )
 }

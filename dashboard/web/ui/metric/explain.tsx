@@ -16,7 +16,9 @@ type Narrow = (changes: { where: string[] }) => void
 function Explanation({ view, params, narrow }: { view: View; params: URLSearchParams; narrow: Narrow }) {
   const [asked] = useState(params)
   const onSlice = (field: string, value: string) =>
-    narrow({ where: whereParam([...view.where.filter(([label]) => label !== field), [field, value]]) })
+    narrow({
+      where: whereParam([...view.where.filter(([label]) => label !== field), ...(view.ignored ?? []), [field, value]]),
+    })
   return <Why figure={view.metric.name} params={asked} onSlice={onSlice} />
 }
 

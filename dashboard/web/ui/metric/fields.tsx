@@ -6,9 +6,14 @@ import { titleOf } from '../figures.js'
 import { fieldsOf } from './view.js'
 import type { Metric } from './view.js'
 
+/** Returns the table that has a field: the figure's own, or else the first. A page may have figures of several. */
+export function tableOf(metric: Metric, name: string) {
+  const tables = (metric.table && facts.value?.tables.filter(t => t.fields.some(f => f.name === name))) || []
+  return tables.find(t => t.name === metric.table) ?? tables.at(0)
+}
+
 /** Returns a field's description, if the facts have it. */
-export const fieldIn = (metric: Metric, name: string) =>
-  facts.value?.tables.find(t => t.name === metric.table)?.fields.find(f => f.name === name)
+export const fieldIn = (metric: Metric, name: string) => tableOf(metric, name)?.fields.find(f => f.name === name)
 
 const GROUPS = ['Order', 'Customer', 'Product', 'Payment', 'Delivery', 'Time', 'Yes or no', 'Amounts']
 const TOPICS = {

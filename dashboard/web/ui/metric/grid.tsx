@@ -9,13 +9,15 @@ import { Panel, State } from '../../parts.js'
 import { route, to } from '../../router.js'
 import { filters, range } from '../../store.js'
 import { hasRole } from '../../session.js'
-import { WorstRows } from './breakdown.js'
+import { lazy } from '../lazy.js'
 import { MetricChart } from './chart.js'
 import { Entries } from './entries.js'
 import { iso, useCatalogue } from './load.js'
 import { remove } from './saved.js'
 import { fieldOf, fieldsOf, filterWord, viewIn, whereParam } from './view.js'
 import type { Filter } from './view.js'
+
+const WorstRows = lazy(() => import('./breakdown.js').then(m => m.WorstRows))
 
 export function Grid({ panels }: { panels: api.Panel[] }) {
   const catalogue = useCatalogue()

@@ -42,7 +42,7 @@ function withFacts(c: api.MetricsOutputBody): Catalogue {
       ...m,
       labels: m.labels ?? [],
       orders,
-      ...(figure && { table: figure.table, fields: figure.fields, storedSince }),
+      ...(figure && { table: figure.table, fields: figure.fields, normal: figure.normal, storedSince }),
     }
   })
   return { ...c, metrics }
@@ -80,10 +80,19 @@ export function onlyCurrency({ where }: View) {
   return chosen.length === 1 ? chosen[0][1] : ''
 }
 
+/** A text is a time relative to the watermark, or empty for an open end. */
+type Time = number | string
+export const timeParam = (t: Time) => (typeof t === 'string' ? t : t && isFinite(t) ? iso(t) : '')
+
+/** Returns a span relative to the running minute if the period slides with that, so that its query stays the same. */
+export function sliding({ slides, to: end }: Partial<Period>, { from, to }: { from: number; to: number }) {
+  const relative = (t: number): Time => (t < end! ? `now-${(end! - t) / 1000 - 60}s/1m` : '')
+  return slides && from ? { from: relative(from), to: relative(to) } : { from, to }
+}
+
 interface Request {
-  from: number
-  /** A text is a time relative to the watermark. */
-  to: number | string
+  from: Time
+  to: Time
   window?: string
   tz?: string
   by?: string[]
@@ -96,8 +105,8 @@ function pathOf(view: View, { from, to, window = 'all', tz, by = [], normal }: R
   const params = {
     source: metric.factsOnly ? 'facts' : metric.table ? 'auto' : '',
     window,
-    from: from ? iso(from) : '',
-    to: typeof to === 'string' ? to : isFinite(to) ? iso(to) : '',
+    from: timeParam(from),
+    to: timeParam(to),
     tz: tz ?? (normal || !isLive(view, by) ? f.zone() : ''),
     where: whereParam(view.where),
     by: by.join(','),
@@ -112,13 +121,19 @@ function pathOf(view: View, { from, to, window = 'all', tz, by = [], normal }: R
 const lengthOf = ({ metric }: View, step: Step) => metric.windows.find(w => w.name === step.name)!.length_seconds * 1000
 const isNormal = (view: View) => view.compare === 'normal' && !overlaps(view.metric)
 
-export const chartPath = (view: View, { bounds, step }: Period) =>
-  pathOf(view, { from: bounds[0], to: bounds.at(-1)!, window: step.name, tz: step.tz, normal: isNormal(view) })
+/** Returns the query for the points of a period, or of its counterpart in an earlier one. */
+function pointsPath(view: View, period: Period, shift = (t: number) => t, normal = false) {
+  const { bounds, step } = period
+  const span = { from: shift(bounds[0]), to: shift(bounds.at(-1)!) }
+  return pathOf(view, { ...sliding(step.ms === 60e3 ? period : {}, span), window: step.name, tz: step.tz, normal })
+}
+
+export const chartPath = (view: View, period: Period) => pointsPath(view, period, undefined, isNormal(view))
 
 /** Returns the query for one figure per combination of labels. Of overlapping windows, it reads the last. */
 export function figuresPath(view: View, period: Period, by: string[]) {
-  const { from, to, step, watermark } = period
-  if (!overlaps(view.metric)) return pathOf(view, { from, to, by, normal: isNormal(view) })
+  const { to, step, watermark } = period
+  if (!overlaps(view.metric)) return pathOf(view, { ...sliding(period, period), by, normal: isNormal(view) })
   const last = Math.floor((Math.min(to, watermark) - lengthOf(view, step)) / step.ms) * step.ms
   return pathOf(view, { from: last, to: last + step.ms, window: step.name, by })
 }
@@ -146,7 +161,10 @@ export function earlierOf(view: View, period: Period, catalogue: api.MetricsOutp
   // While the period runs, this end moves every minute. As a relative time, it leaves the query as it is.
   const isMoving = !isLive(view, by) && period.until === Date.parse(catalogue.meta.watermark ?? '') && cover?.to === to
   const end = isMoving && period.until < until ? `now-${(until - to) / 1000 - 60}s/1m` : cover?.to
-  return cover && { shift, from, to, cover, asked: { from: cover.from, to: end! } }
+  // Older minutes are kept as quarter hours, which don't move with every minute.
+  const moving = period.slides && cutAt(view.metric, from, period.watermark) === 60e3 ? period : undefined
+  const asked = moving && cover ? sliding(moving, cover) : { from: cover?.from ?? 0, to: end! }
+  return cover && { shift, from, to, cover, asked, ends: cover.excess.map(one => sliding(moving ?? {}, one)) }
 }
 
 /** Returns the parameters that ask why a view's total changed, or null if the facts have nothing to compare it with. */
@@ -192,7 +210,9 @@ export async function loadFigures(
   const excess = isAverage(view) ? [] : (earlier?.cover.excess ?? [])
   const [answer, before, ...ends] = await Promise.all([
     get(figuresPath(view, period, by)),
-    ...(earlier ? [earlier.asked, ...excess] : []).map(({ from, to }) => get(pathOf(view, { from, to, by }))),
+    ...(earlier ? [earlier.asked, ...earlier.ends.slice(0, excess.length)] : []).map(({ from, to }) =>
+      get(pathOf(view, { from, to, by })),
+    ),
   ])
   const keyOf = (s: api.Series) => JSON.stringify(by.map(label => s.labels[label]))
   const isRest = (s: api.Series) => !isLive(view, by) && by.some(label => s.labels[label] === '(other)')
@@ -254,7 +274,7 @@ export async function loadChart(
   const [total, now, before] = await Promise.all([
     loadFigures(get, view, period, catalogue, []),
     get(chartPath(view, period)),
-    drawn && get(pathOf(view, { from: drawn(bounds[0]), to: drawn(bounds.at(-1)!), window: step.name, tz: step.tz })),
+    drawn && get(pointsPath(view, period, drawn)),
   ])
   const index = (a?: api.Answer) => new Map(a?.series[0]?.points.map(p => [Date.parse(p.start), p]))
   const [present, past] = [index(now), index(before)]

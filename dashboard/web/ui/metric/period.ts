@@ -31,6 +31,10 @@ export interface Period {
   until: number
   /** The length of a calendar period, even if it is still running. */
   months?: number
+  /** The same, for a calendar day or week. */
+  days?: number
+  /** It ends with the running minute, and so moves on every minute. */
+  slides?: boolean
   /** The start of each window, and the end of the last. */
   bounds: number[]
   step: Step
@@ -126,13 +130,16 @@ export function periodOf(view: View, watermark: number): Period | null {
   const fitting = first < end ? stepsOf(m, first, watermark).filter(s => points(s) <= MAX_POINTS) : []
   // Whole weeks would add days of other months.
   const steps = fitting.filter((s, i) => i === 0 || (points(s) > 1 && !(months && s.name === 'week')))
-  const finest = (months || isAll) && end - first > 3 * DAY ? DAY : 0
+  // Refunds and the like come days after their sales, so a quiet hour could have a rate of 500%.
+  const isLagging = m.unit === 'ratio' && /refund|dispute|cancel/.test(m.name)
+  const finest = (months || isAll || isLagging) && end - first > 3 * DAY ? DAY : 0
   // An average needs many events per point. Quarter hours are the default only where hours would be too few.
   const readable = steps.filter(
     s => s.ms >= finest && points(s) <= (s.ms === QUARTER ? 48 : isAverage(view) ? 200 : AUTO_POINTS),
   )
   // The points of a total must add up to it. Those of an average don't, so they may reach beyond the range.
-  const free = (s: Step) => isAverage(view) && s.ms < DAY && [first, end].every(t => t % cutAt(m, t, watermark) === 0)
+  const free = (s: Step) =>
+    isAverage(view) && s.ms < (isLagging ? 2 * DAY : DAY) && [first, end].every(t => t % cutAt(m, t, watermark) === 0)
   const exact = (s: Step) => isAll || free(s) || startOf(s, first) === first
   const step =
     steps.find(s => s.name === view.step) ?? readable.find(exact) ?? steps.find(exact) ?? readable[0] ?? steps[0]
@@ -141,13 +148,16 @@ export function periodOf(view: View, watermark: number): Period | null {
   while (bounds.at(-1)! < end) bounds.push(startOf(step, first, bounds.length))
   const [from, to] = free(step) ? [first, end] : [bounds[0], bounds.at(-1)!]
   const until = Math.min(watermark, months && step.name === 'month' ? end : to)
-  return { from, to, until, months, bounds, step, steps, watermark }
+  const named = view.from ? undefined : rangeOf(view.range)
+  const slides = to - from === named?.ms && to - from < 12 * HOUR && to === floor(watermark, MINUTE) + MINUTE
+  return { from, to, until, months, days: named?.days, slides, bounds, step, steps, watermark }
 }
 
 /** Returns a function that maps a time of the period to its counterpart in the earlier one. */
-export function shiftOf(compare: string, { from, to, step, bounds, months }: Period): (t: number) => number {
+export function shiftOf(compare: string, { from, to, step, bounds, months, days }: Period): (t: number) => number {
   const byDays = (days: number) => (t: number) => (step.tz === 'UTC' ? t - days * DAY : f.shiftDays(t, -days))
   if (compare === 'week') return byDays(7)
+  if (days && compare !== 'year') return byDays(days)
   const back = compare === 'year' ? 12 : (months ?? (step.name === 'month' ? bounds.length - 1 : 0))
   if (back) return t => earlier({ months: back, window: '1d', tz: step.tz !== 'UTC' }, t)
   const wholeDays = (to + f.offset(to) - from - f.offset(from)) / DAY

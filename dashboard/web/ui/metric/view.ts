@@ -1,8 +1,9 @@
 // What Explore shows of a metric, as its address says, and how that metric's values read.
 import type * as api from 'weir/api'
 import * as f from '../../format.js'
-import { RANGES, conditions, written } from '../../model.js'
+import { RANGES, conditions, rangeOf, written } from '../../model.js'
 import { titleOf } from '../figures.js'
+import { nameOf } from '../names.js'
 
 /** A condition. Any operator but the colon is at the end of the label, as in total>=. */
 export type Filter = [label: string, value: string]
@@ -10,6 +11,10 @@ export type Filter = [label: string, value: string]
 /** A streaming metric, or a figure that only the facts answer. */
 export interface Metric extends api.MetricInfo {
   factsOnly?: boolean
+  /** The facts have a normal range for it. */
+  normal?: boolean
+  /** It is a backlog, in which orders of any date count. */
+  stock?: boolean
   /** The table of facts that can answer it, if any, and the fields that it can be split and filtered by there. */
   table?: string
   fields?: string[]
@@ -28,6 +33,8 @@ export interface View {
   /** Empty for automatic. */
   step: string
   where: Filter[]
+  /** The address's filters that the figure has no field for. */
+  ignored?: Filter[]
   by: string[]
   compare: string
   quantile: string
@@ -42,10 +49,11 @@ export const COMPARISONS = {
   year: 'A year earlier',
   none: 'Nothing',
 }
+export const comparisonWord = (view: View) => COMPARISONS[view.compare as keyof typeof COMPARISONS]
 export const QUANTILES = { '0.5': 'Median', '0.9': 'p90', '0.95': 'p95', '0.99': 'p99' }
 
 const BAD_WORD =
-  /(^|_)(fail|refund|dispute|chargeback|cancel|fraud|un(answered|shipped|paid)|declin|error|(late|returns?)(_|$))/
+  /(^|_)(fail|refund|discount|dispute|chargeback|cancel|fraud|un(answered|shipped|paid)|declin|error|(late|returns?)(_|$))/
 
 /** Guesses the bad direction from the metric's name, its unit and the filters. Users can override it. */
 function worseOf({ name, unit }: api.MetricInfo, where: Filter[]) {
@@ -79,8 +87,16 @@ export const isAverage = ({ metric }: View) => metric.kind === 'ratio' || metric
 
 /** Reports whether the values of adjacent windows add up. */
 export const isAdditive = (m: api.MetricInfo) => ['count', 'sum', 'top'].includes(m.kind)
-export const hasNormal = (view: Pick<View, 'metric' | 'where'>) =>
-  isLive(view) && ['count', 'sum', 'ratio'].includes(view.metric.kind)
+
+/** Personal fields, and those that an order gets days later, have no normal range. See figures.LaterField. */
+const WITHOUT_NORMAL = new RegExp(
+  '^(customer(_id)?$|paid|sold|failed_try|cancelled|dispatched|delivered|refunded|disputed|declined|unshipped|' +
+    'outstanding|risk_status|carrier|captured|last_refund)',
+)
+
+export const hasNormal = (view: Pick<View, 'metric' | 'where'>, by: string[] = []) =>
+  ['count', 'sum', 'ratio'].includes(view.metric.kind) &&
+  (isLive(view, by) || (!!view.metric.normal && ![...view.where.map(fieldOf), ...by].some(f => WITHOUT_NORMAL.test(f))))
 export const mayHaveMoney = (m: Metric) =>
   m.unit === 'money' || (m.kind === 'ratio' && (m.labels.includes('currency') || m.table === 'items'))
 
@@ -99,7 +115,7 @@ const FACT_WINDOWS = Object.entries({ '1m': 60, '1h': 3600 }).map(([name, s]): a
  */
 export function viewIn(metric: Metric, params: URLSearchParams, uniform: string[] = []): View {
   const oneOf = (name: string, choices: string[]) => choices.find(c => c === params.get(name))
-  const where = conditions(params.getAll('where').join(',')) as Filter[]
+  const where = filtersIn(params.getAll('where'))
   const [from, to] = ['from', 'to'].map(name => f.parseTime(params.get(name)))
   const by = [...new Set(params.getAll('by').flatMap(list => list.split(',')))].filter(l =>
     fieldsOf(metric).includes(l),
@@ -110,7 +126,8 @@ export function viewIn(metric: Metric, params: URLSearchParams, uniform: string[
       'range',
       RANGES.map(r => r.name),
     ) ?? '24h'
-  const length = from > 0 ? to - from : (RANGES.find(r => r.name === range)?.ms ?? Infinity)
+  const { ms, days = Infinity } = rangeOf(range)
+  const length = from > 0 ? to - from : (ms ?? days * 86400e3)
   // A long range starts before its normal range was learned, and overlaps the same range a week earlier.
   const recent = comparisons.includes('normal') ? 'normal' : 'week'
   const usual = range === 'all' && !from ? 'none' : length > 8 * 86400e3 || metric.orders?.last ? 'previous' : recent
@@ -127,15 +144,38 @@ export function viewIn(metric: Metric, params: URLSearchParams, uniform: string[
   }
 }
 
+/** Parses the values of the parameter `where`. */
+export const filtersIn = (where: string[]) => conditions(where.join(',')) as Filter[]
+
+/** Reads a view from a page's address. It sets aside the filters of other pages that the figure lacks. */
+export function pageView(metric: Metric, params: URLSearchParams, uniform?: string[]): View {
+  const all = filtersIn(params.getAll('where'))
+  const ignored = all.filter(one => !fieldsOf(metric).includes(fieldOf(one)))
+  const own = new URLSearchParams(params)
+  own.set('where', written(all.filter(one => !ignored.includes(one))))
+  return { ...viewIn(metric, own, uniform), ignored }
+}
+
+/** Reports whether the filters select exactly the values of a row. */
+export const isNarrowed = (where: Filter[], slice: Filter[]) =>
+  slice.every(one => where.filter(([label]) => label === one[0]).join() === one.join())
+
+/** Returns the filters after a click on a row's name. It selects the row's values, and a second click undoes that. */
+export const narrowed = (where: Filter[], slice: Filter[]) => [
+  ...where.filter(([label]) => !slice.some(([field]) => field === label)),
+  ...(isNarrowed(where, slice) ? [] : slice),
+]
+
+/** Returns the filters to show. A product's id only keeps products of the same name apart. */
+export const shownFilters = (where: Filter[]) =>
+  where.filter(([label]) => label !== 'product_id' || !where.some(([other]) => other === 'product'))
+
 /** Writes filters as values of the parameter `where`. */
 export const whereParam = (where: Filter[]): string[] => where.map(filter => written([filter]))
 
 /** Groups filters by label. */
 export const byLabel = (where: Filter[]): Record<string, string[]> =>
   Object.fromEntries(where.map(([label]) => [label, where.filter(w => w[0] === label).map(w => w[1])]))
-
-export const valueWord = (value: string) =>
-  ({ '(none)': 'Unknown', '(other)': 'Others', dispatched: 'shipped' })[value] ?? value
 
 export const OPERATORS: Record<string, string> = {
   '': 'is',
@@ -152,8 +192,13 @@ export function filterWord(filter: Filter) {
   const [title, value] = [titleOf(fieldOf(filter)), filter[1]]
   if (/^(true|false)$/.test(value)) return `${title}: ${(value === 'true') === !operator ? 'Yes' : 'No'}`
   if (operator === '!' && value === '(none)') return title + ' is known'
-  return `${title}${operator ? ' ' + OPERATORS[operator] : ':'} ${valueWord(value)}`
+  const name = operator === '~' ? value : nameOf(fieldOf(filter), value)
+  return `${title}${operator ? ' ' + OPERATORS[operator] : ':'} ${name}`
 }
+
+/** Converts a value for a file: money is in major units there. */
+export const inFile = (view: View, exponent: number, value: unknown) =>
+  value == null ? null : view.metric.unit === 'money' ? f.major(Math.round(Number(value)), exponent) : Number(value)
 
 export interface Currency {
   currency: string
