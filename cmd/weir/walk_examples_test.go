@@ -131,6 +131,12 @@ var examples = map[string]example{
 	"delete-panel": {paths: []string{"/v1/panels/walked?author=ann"}},
 	"check-panels": {body: `{"yaml":"panels: [{id: more, title: More, metric: orders}]"}`},
 
+	"put-board": {paths: []string{"/v1/boards/walked?author=ann"},
+		body: `{"title":"Walked","panels":[{"id":"a","show":"chart","metric":"net_sales","width":6,"height":5}]}`},
+	"delete-board": {paths: []string{"/v1/boards/walked?author=ann"}},
+	"put-goal":     {paths: []string{"/v1/goals/orders?author=ann"}, body: `{"target":500}`},
+	"delete-goal":  {paths: []string{"/v1/goals/orders?author=ann"}},
+
 	"add-list-entries": {paths: []string{"/v1/lists/review/entries"},
 		body: `{"kind":"customer","values":["<customer_id>","walked"],"author":"ann","reason":"<comment>"}`},
 	"list-list-entries": {paths: []string{"/v1/lists/review/entries?limit=1", "/v1/lists/review/entries?q={customer}"}},

@@ -1,5 +1,5 @@
-// Package panels parses and checks the team's dashboard panels. A panel is a title and a metric query. Panels are
-// stored in a book of package rulebook.
+// Package panels keeps what the team has put on the dashboard: boards, monthly goals, and the team panels that are
+// part of the board Overview. All are stored in one book of package rulebook.
 package panels
 
 import (
@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	// maxPanels is low because every open dashboard polls several queries per panel.
+	// maxPanels is low because every open dashboard follows several queries per panel.
 	maxPanels      = 24
 	maxTitle       = 80
 	maxBy          = 2
@@ -49,7 +49,7 @@ func Parse(file string, yaml []byte, catalogue *query.Catalogue) (rulebook.Docum
 
 // CheckNumber returns an error if a document has too many panels.
 func CheckNumber(d *rulebook.Document) error {
-	if len(d.Entries) > maxPanels {
+	if len(d.Entries)-count(d, boardPrefix)-count(d, goalPrefix) > maxPanels {
 		return fmt.Errorf("the dashboard can have at most %d panels; remove one first", maxPanels)
 	}
 	return nil
@@ -60,6 +60,9 @@ func CheckNumber(d *rulebook.Document) error {
 func List(d *rulebook.Document) []Panel {
 	all := []Panel{}
 	for _, entry := range d.Entries {
+		if !isPanel(entry) {
+			continue
+		}
 		if p, err := rulebook.DecodeEntry[Panel](entry); err == nil {
 			p.Where, p.By = append([]string{}, p.Where...), append([]string{}, p.By...)
 			all = append(all, p)

@@ -10,7 +10,7 @@ import (
 	"weir/views/route"
 )
 
-// Routes serves the team's dashboard panels.
+// Routes serves boards, goals and the team's panels.
 type Routes struct {
 	*route.Server
 	PanelBook definitions.Book // may be nil
@@ -28,9 +28,12 @@ var masks = []route.Mask{
 	route.Shows[panelOutput]("ETag"),
 	route.Impersonal[PanelList](), // panels can't filter by personal labels
 	route.Impersonal[Panel](),
+	route.Impersonal[boardsOutput](),
+	route.Impersonal[goalsOutput](),
 }
 
 func (s *Routes) routes(r route.Router) {
+	s.boardRoutes(r)
 	b := &definitions.Handlers[panelsOutput, panelOutput]{Server: s.Server, Of: rulebook.Panels, Book: s.PanelBook,
 		PutNote: "A panel can't filter on personal data.",
 		All:     s.allPanels, Page: (*panelsOutput).page, One: (*panelsOutput).one}
