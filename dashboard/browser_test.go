@@ -25,7 +25,7 @@ type noOrders struct{ *querytest.Table }
 
 func (noOrders) Get(string) (*table.Order, int32, error) { return nil, 0, nil }
 
-// noPanels is a book without team panels, which can only be read.
+// noPanels is an empty book, which can only be read.
 type noPanels struct{ api.Book }
 
 func (noPanels) Newest() (rulebook.Book, string) { return rulebook.Book{}, "" }
@@ -69,7 +69,7 @@ func serve(t *testing.T, db *querytest.Table, address string, more ...func(*api.
 			Freshness: func() live.Freshness { return live.FreshnessOf(db.Progress()) }, Build: "test",
 		}
 		served := api.Deps{Catalogue: querytest.Catalogue(), Metrics: db, Orders: noOrders{db}, Version: "test",
-			Ready: func() (bool, string) { return true, "" }, Dashboard: root(), PanelBook: noPanels{},
+			Ready: func() (bool, string) { return true, "" }, Dashboard: root(), PanelBook: noPanels{}, Book: noPanels{},
 			Assessments: noAssessments{}, Incidents: noIncidents{},
 			Coverage: &fixedCoverage{Providers: []coverage.ProviderHealth{}, Rules: []coverage.RuleCoverage{}}}
 		for _, f := range more {
@@ -95,7 +95,7 @@ func serve(t *testing.T, db *querytest.Table, address string, more ...func(*api.
 }
 
 // These servers have no facts, so Overview shows the money captured in the place of Sales.
-const tile = `document.querySelector('section[aria-label^="%s"] .v').textContent`
+const tile = `document.querySelector('.tile[aria-label^="%s"] .v').textContent`
 
 func tileOf(label string) string { return strings.Replace(tile, "%s", label, 1) }
 
@@ -123,25 +123,24 @@ func TestBrowserShowsWhatChanges(t *testing.T) {
 	db.Watermark(head)
 
 	p := startBrowser(t).open(s.url+"/overview", 1280, 900)
-	p.until("revenue in the currency of most orders", tileOf("Money captured"), "€6,000")
-	p.until("what it leaves out", `document.querySelector('[aria-label^=Money].tile .spark').textContent`,
-		"EUR orders only, 86%")
+	p.until("revenue in the currency of most orders", tileOf("Money captured"), "€6,000.00")
+	p.until("what it leaves out", `document.querySelector('[aria-label^=Money].tile .board-gaps').textContent`,
+		"EUR payments only, 86%")
 	p.until("orders", tileOf("Orders"), "2,100")
 	p.until("payment success", tileOf("Payment success"), "95.0%")
 	p.until("the freshness chip", `document.querySelector('.fresh').textContent.split('·')[0]`, "Live")
-	p.until("both charts", `document.querySelectorAll('.bars-t svg .lg-bar').length`, "2")
+	p.until("both charts", `document.querySelectorAll('.band-chart > svg').length`, "2")
 	p.until("the funnel", `[...document.querySelectorAll('.fun b')].map(e => e.textContent).slice(0, 3).join(' ')`, "1,800 50.0% 900")
-	p.until("categories", `document.querySelector('.bars li').textContent`, "Outdoor€3,000")
+	p.until("categories", `document.querySelector('.board-rows li').textContent`, "Outdoor€3,000.00")
 
 	put("revenue", 0, 1, 1_50, "card", "eu", "DE", "EUR")
-	p.until("revenue after a capture", tileOf("Money captured"), "€6,002")
+	p.until("revenue after a capture", tileOf("Money captured"), "€6,001.50")
 	put("funnel", 2, 10, 0, "paid", "eu", "DE")
 	p.until("the funnel after ten payments", `[...document.querySelectorAll('.fun b')].map(e => e.textContent)[2]`, "910")
 
-	p.eval(`document.querySelector('.head [aria-label^=Currency]').value = 'USD'
-		document.querySelector('.head [aria-label^=Currency]').dispatchEvent(new Event('change', { bubbles: true }))`)
+	p.pick("Currency", "USD")
 	p.until("dollars apart from euros", tileOf("Money captured"), "$420.00")
-	p.until("the choice in the address", `new URLSearchParams(location.search).get('currency')`, "USD")
+	p.until("the choice in the address", address("where"), "currency:USD")
 
 	p.press("p")
 	p.until("the pause", `document.querySelector('.fresh').textContent.split('·')[0]`, "Paused")
@@ -166,14 +165,14 @@ func TestBrowserShowsWhatChanges(t *testing.T) {
 func TestBrowserComesBackToARestartedServer(t *testing.T) {
 	db := querytest.New()
 	db.Watermark(time.Date(2026, 1, 1, 12, 0, 30, 0, time.UTC))
-	key := querytest.Key("orders", "1m", time.Date(2026, 1, 1, 11, 59, 0, 0, time.UTC), "eu", "DE", "web", "EUR")
-	db.Add(key, 15, 0)
+	at := time.Date(2026, 1, 1, 11, 59, 0, 0, time.UTC)
+	db.Count("orders", at, 15, 0, "eu", "DE", "web", "EUR")
 	s := serve(t, db, "127.0.0.1:0")
 	p := startBrowser(t).open(s.url+"/overview?range=1h", 360, 780)
 	p.until("orders", tileOf("Orders"), "15")
 	s.stop()
 	p.until("the chip to tell", `document.querySelector('.fresh').textContent.startsWith('Reconnecting')`, "true")
-	db.Add(key, 5, 0)
+	db.Count("orders", at, 5, 0, "eu", "DE", "web", "EUR")
 	s.start()
 	p.until("what changed meanwhile", tileOf("Orders"), "20")
 	p.until("the chip to be calm", `document.querySelector('.fresh').classList.contains('wait')`, "false")
@@ -183,8 +182,8 @@ func TestBrowserComesBackToARestartedServer(t *testing.T) {
 func TestBrowserShowsAnEmptyShop(t *testing.T) {
 	s := serve(t, querytest.New(), "127.0.0.1:0")
 	p := startBrowser(t).open(s.url+"/overview", 1280, 900)
-	p.until("what is waited for", `[...document.querySelectorAll('.state b')].map(e => e.textContent)[0]`,
-		"No order totals in this range")
+	p.until("one empty state", `[...document.querySelectorAll('.state b, .state a, .tile')].map(e => e.textContent)`,
+		"No orders yet,Connect your shop or import a file")
 	p.until("no events", `document.querySelector('.fresh').textContent`, "No orders yet")
 	now := time.Now().UTC()
 	for _, w := range querytest.Windows {
@@ -218,7 +217,7 @@ func TestBrowserTellsQuietFromStuck(t *testing.T) {
 	// A phone hides the chip's second part, so innerText wouldn't have it.
 	const chip = `document.querySelector('.fresh').textContent.replace(/\s*·/, '\n·')`
 	const filled = `!!document.querySelector('.fresh .i.f')`
-	const strips = `document.querySelectorAll('.panel .strip.warn').length`
+	const strips = `document.querySelectorAll('main > .strip.warn').length`
 	for _, is := range []struct {
 		what                       string
 		asOf, caughtUpAt           time.Duration // ago

@@ -22,39 +22,46 @@ func openShop(t *testing.T) (*site, time.Time) {
 		shop.Minute(at.AddDate(0, 0, -7), 1)
 		shop.Minute(at, 1)
 	}
+	// Only a period in which the shop was open throughout is compared.
+	db.Count("orders", head.AddDate(0, 0, -9), 1, 0, "eu-west", "DE", "web", "EUR")
 	db.Watermark(head)
 	return serve(t, db, "127.0.0.1:0"), head
 }
 
 const (
 	inAddress = `new URLSearchParams(location.search).get('%s')`
-	revenue   = `[aria-labelledby=p-revenue] .bars-t`
-	orders    = `[aria-labelledby=p-orders] .bars-t`
+	revenue   = `[aria-labelledby=p-revenue] .band-chart`
+	// said is what the chart of sales tells a screen reader.
+	said       = `document.querySelector('[aria-labelledby=p-revenue] [aria-live]').textContent`
+	comparison = `document.querySelector('[aria-label="Compare with"]').selectedOptions[0].text`
+	categories = `[...document.querySelectorAll('[data-panel=top] .board-rows bdi')].map(e => e.textContent)`
 )
 
 func address(name string) string { return fmt.Sprintf(inAddress, name) }
 
+// pick chooses a value in the menu with the given name.
+func (p *page) pick(name, value string) {
+	p.eval(fmt.Sprintf(`(e => { e.value = %q; e.dispatchEvent(new Event('change', { bubbles: true })) })(
+		document.querySelector('select[aria-label="%s"], select[name="%[2]s"]'))`, value, name))
+}
+
 func TestBrowserZoomsAllCharts(t *testing.T) {
 	s, _ := openShop(t)
-	p := startBrowser(t).open(s.url+"/overview?range=1h", 1280, 900)
-	p.until("both charts", `String(document.querySelectorAll('.bars-t .lg-bar[d^=M]').length)`, "2")
+	p := startBrowser(t).open(s.url+"/overview?range=24h", 1280, 900)
+	const labels = `new Set([...document.querySelectorAll('.band-chart')].map(e => e.ariaLabel.split(' over time, ')[1]))`
+	p.until("both charts", `document.querySelectorAll('.band-chart > svg').length`, "2")
 	whole := p.eval(`document.querySelector('.head p').textContent`)
 
 	p.hover(revenue)
-	p.until("one cross over all charts", `String(document.querySelectorAll('.bars-t .cross-l').length)`, "2")
-	p.until("what a window holds, in each",
-		`String([...document.querySelectorAll('.bars-t .tip')].every(e => /This window.*A week earlier/s.test(e.textContent)))`,
+	p.until("what a window holds", `/Actual.*A week earlier/s.test(document.querySelector('.tip').textContent)`, "true")
+	p.click(revenue)
+	p.until("an hour in the address", `Date.parse(`+address("to")+`) - Date.parse(`+address("from")+`)`, "3600000")
+	p.until("the charts of that hour", `[...`+labels+`].join() + ' UTC' === document.querySelector('.head p').textContent`,
 		"true")
-
-	p.drag(orders, 0.5, 0.75)
-	p.until("a part of the range in the address", `String(Date.parse(`+address("to")+`) > Date.parse(`+address("from")+`))`, "true")
-	p.until("the charts of that part", `String([...document.querySelectorAll('.bars-t .lg-bar')].every(e => e.getAttribute('d').split('M').length - 1 < 25 && e.getAttribute('d').length > 10))`, "true")
-	p.until("a way back", `String([...document.querySelectorAll('.head button')].some(b => b.textContent.includes('Back to last 1 h')))`, "true")
 	if got := p.eval(`document.querySelector('.head p').textContent`); got == whole {
 		t.Errorf("the head still says %s", got)
 	}
-	p.press("Escape")
-	p.press("Escape") // the first takes the cross away
+	p.click("text=Zoom out")
 	p.until("the whole range again", address("from"), "null")
 	p.until("its head", `document.querySelector('.head p').textContent`, whole)
 	p.eval(`history.back()`)
@@ -72,80 +79,72 @@ func TestBrowserWalksChartsByKeys(t *testing.T) {
 	s, _ := openShop(t)
 	p := startBrowser(t).open("about:blank", 1280, 900)
 	p.addScript(holdable)
-	p.visit(s.url + "/overview?range=1h")
+	p.visit(s.url + "/overview?range=24h")
 	p.until("the chart and the week before", `String(!!document.querySelector('`+revenue+` .lg-dash[d^=M]'))`, "true")
 	p.press("Tab") // what is focused by a key is what is told
 	p.eval(`document.querySelector('` + revenue + `').focus()`)
-	said := `document.querySelector('[aria-labelledby=p-revenue] [aria-live]').textContent`
 	p.press("ArrowLeft")
-	p.until("the open window", `String(/^Mar 11, 2025 12:30–12:31: €\S+, open, a week earlier €/.test(`+said+`))`, "true")
+	p.until("the open window", `/^Mar 11, 2025 12:00–13:00, So far €\S+, A week earlier €/.test(`+said+`)`, "true")
 	p.press("ArrowLeft")
-	p.until("the one before", `String(/^Mar 11, 2025 12:29–12:30: €/.test(`+said+`))`, "true")
-	for range 4 {
-		p.press("Shift+ArrowLeft")
-	}
-	p.until("a selection", `String(/; 5 windows selected$/.test(`+said+`))`, "true")
+	p.until("the one before", `/^Mar 11, 2025 11:00–12:00, Actual €/.test(`+said+`)`, "true")
 	p.eval(`window.held = []`)
 	p.press("Enter")
-	p.until("the zoom", address("from")+` + `+address("to"), "2025-03-11T12:25Z2025-03-11T12:30Z")
+	p.until("the zoom", address("from")+` + `+address("to"), "2025-03-11T11:00:00Z2025-03-11T12:00:00Z")
 	p.until("panels that wait", `String(document.querySelectorAll('.skeleton').length > 1)`, "true")
 	p.eval(`const held = window.held; window.held = null; held.forEach(f => f())`)
-	p.until("the five windows", `String(document.querySelector('`+revenue+` .lg-bar')?.getAttribute('d').split('M').length - 1)`, "5")
 	p.until("the focus where it was", `String(document.activeElement.matches('`+revenue+`'))`, "true")
-	p.until("the heat map of that day", `String(!!document.querySelector('.heat'))`, "true")
-	p.eval(`document.querySelector('.heat').focus()`)
-	p.press("ArrowLeft", "ArrowDown")
-	p.until("a cell of the heat map", `String(/^[\w, ]+, Mar 11, 2025 \d\d:00–\d\d:00, €/.test(document.querySelector('[aria-labelledby=p-hours] [aria-live]').textContent))`, "true")
+	p.press("Home")
+	p.until("the hour's minutes", `/^Mar 11, 2025 11:00–11:01/.test(`+said+`)`, "true")
 	p.noErrors()
 }
 
 func TestBrowserFiltersAllPanels(t *testing.T) {
 	s, _ := openShop(t)
 	p := startBrowser(t).open(s.url+"/overview?range=1h", 1280, 900)
-	p.until("what sells", `String(document.querySelectorAll('.bars.wide button').length)`, "7")
+	p.until("what sells", categories+`.length`, "8")
 	p.until("revenue", `String(/^€\d/.test(`+tileOf("Money captured")+`))`, "true")
-	all := p.eval(tileOf("Money captured"))
-	name := p.eval(`document.querySelector('.bars.wide button .ell').textContent`)
-	p.click(".bars.wide button")
-	p.until("a chip", `document.querySelector('.top .chip.on')?.textContent`, "Category: "+name)
+	all, name := p.eval(tileOf("Money captured")), p.eval(categories+`[0]`)
+	sold := p.eval(`document.querySelector('[data-panel=top] li b').textContent`)
+	p.click("[data-panel=top] li:first-child button")
+	p.until("a chip", `document.querySelector('.explore-controls .chip.on')?.textContent`, "Category: "+name)
 	p.until("the condition in the address", address("where"), "category:"+name)
 	p.until("items instead of orders", `document.getElementById('p-orders').textContent`, "Units ordered")
-	p.until("the value of that category",
-		`String(![`+fmt.Sprintf("%q", all)+`, '–'].includes(`+tileOf("Value of items ordered")+`))`, "true")
+	p.until("the value of that category", tileOf("Value of items ordered"), sold)
 	p.until("that the funnel does not know categories",
 		`document.querySelector('[aria-labelledby=p-funnel] .strip')?.textContent.trim()`,
-		"This metric can’t be filtered by category.")
-	p.until("the others beside it", `String(document.querySelectorAll('.bars.wide button').length)`, "7")
-	p.eval(`document.querySelector('.top .chip.on button').click()`)
+		"Not filtered by Category: "+name+".")
+	p.until("the others beside it", categories+`.length`, "8")
+	p.click(".explore-controls .chip.on button")
 	p.until("all again", tileOf("Money captured"), all)
 
-	p.eval(`document.querySelector('.chip.add').click()`)
-	p.until("the regions", `String([...document.querySelectorAll('dialog select[name=value] option')].map(o => o.value))`, "eu-south,eu-west,us")
-	p.eval(`document.querySelector('dialog select[name=value]').value = 'us'; document.querySelector('dialog form .pri').click()`)
+	p.click(".explore-controls .chip.add")
+	p.until("the dialog", `!!document.querySelector('dialog select')`, "true")
+	p.pick("label", "region")
+	p.until("the regions", `[...document.querySelectorAll('dialog [name=value] option')].slice(1).map(o => o.value)`,
+		"eu-south,eu-west,us")
+	p.pick("value", "us")
+	p.click("dialog form .pri")
 	p.until("the region in the address", address("where"), "region:us")
-	p.until("its dollars", `String(/^\$\d/.test(`+tileOf("Money captured")+`))`, "true")
-	p.eval(`document.querySelector('.head [aria-label^=Currency]').value = 'EUR'
-		document.querySelector('.head [aria-label^=Currency]').dispatchEvent(new Event('change', { bubbles: true }))`)
-	p.until("no euros there", `document.querySelector('[aria-labelledby=p-revenue] .state b')?.textContent`,
-		"No payments captured in EUR in this range")
+	p.until("no euros there", `document.querySelector('.tile .board-gaps')?.textContent`, "EUR payments only, 0%")
+	p.pick("Currency", "USD")
+	p.until("its dollars", `String(/^\$[1-9]/.test(`+tileOf("Money captured")+`))`, "true")
 	p.noErrors()
 }
 
 func TestBrowserShowsTheTableBehindAChart(t *testing.T) {
 	s, _ := openShop(t)
-	p := startBrowser(t).open(s.url+"/overview?range=1h", 1280, 900)
+	p := startBrowser(t).open(s.url+"/overview?range=24h", 1280, 900)
 	p.until("the tool", `String(!!document.querySelector('[aria-label="Show Money captured as a table"]'))`, "true")
 	p.eval(`document.querySelector('[aria-label="Show Money captured as a table"]').click()`)
-	p.until("sixty windows", `String(document.querySelectorAll('[aria-labelledby=p-revenue] tbody tr').length)`, "60")
+	p.until("the windows", `String(document.querySelectorAll('[aria-labelledby=p-revenue] tbody tr').length)`, "24")
 	p.until("the table in the address", address("table"), "p-revenue")
-	p.until("the week before, which loads separately",
-		`String(/\d/.test(document.querySelector('[aria-labelledby=p-revenue] tbody tr').cells[3].textContent))`, "true")
+	p.until("the week before", `/[1-9]/.test(
+		document.querySelector('[aria-labelledby=p-revenue] tbody tr:last-child').cells[3].textContent)`, "true")
 	p.eval(`URL.createObjectURL = blob => { blob.text().then(text => { window.saved = text }); return 'data:,' }`)
 	p.eval(`document.querySelector('[aria-label="Save Money captured as CSV"]').click()`)
-	p.until("a file", `String(window.saved?.split('\r\n').length)`, "62")
-	p.until("its head", `window.saved.split('\r\n')[0]`, "From,To,Money captured,A week earlier,Window")
-	p.until("its first row", `String(/^2025-03-11T11:31:00Z,2025-03-11T11:32:00Z,[\d.]+,[\d.]+,closed$/.test(window.saved.split('\r\n')[1]))`, "true")
-	p.until("its last", `String(/,open$/.test(window.saved.split('\r\n')[60]))`, "true")
+	p.until("a file", `window.saved?.includes('From,To,Money captured (EUR),A week earlier (EUR)\r\n')`, "true")
+	p.until("its rows", `window.saved.match(/^2025/gm).length`, "24")
+	p.until("its last", `/^2025-03-11T12:00:00Z,2025-03-11T13:00:00Z,[\d.]+,[\d.]+\r$/m.test(window.saved)`, "true")
 	p.mustFit()
 	p.noErrors()
 }
@@ -181,11 +180,11 @@ func number(t *testing.T, text string) int {
 func TestBrowserTellsTimesOfItsOwnZone(t *testing.T) {
 	s, _ := openShop(t)
 	p := startBrowser(t).inZone("Australia/Darwin").open(s.url+"/overview?range=1h", 1280, 900)
-	p.until("UTC", `document.querySelector('.head p').textContent`, "Mar 11, 2025 11:31–12:30 UTC, compared with a week earlier")
+	p.until("UTC", `document.querySelector('.head p').textContent`, "Mar 11, 2025 11:31–12:30 UTC")
 	p.eval(`document.querySelector('.fresh').click()`)
 	p.click(`dialog button:text-is("Local")`)
 	p.until("the zone of the browser", `document.querySelector('.head p').textContent`,
-		"Mar 11, 2025 21:01–22:00 Australia/Darwin, compared with a week earlier")
+		"Mar 11, 2025 21:01–22:00 Australia/Darwin")
 	p.until("the choice in the address", address("tz"), "local")
 	p.noErrors()
 }
@@ -195,11 +194,11 @@ func TestBrowserNamesDaysByUTC(t *testing.T) {
 	s, _ := openShop(t)
 	p := startBrowser(t).inZone("America/Los_Angeles").open(s.url+"/overview?range=365d&tz=local", 1280, 900)
 	p.until("the range", `document.querySelector('.head p').textContent`, "Mar 12, 2024 – Mar 11, 2025 in UTC days")
-	p.until("the chart", `String(!!document.querySelector('`+revenue+` .open-b[d^=M]'))`, "true")
+	p.until("the chart", `String(!!document.querySelector('`+revenue+` .band-ring'))`, "true")
 	p.press("Tab")
 	p.eval(`document.querySelector('` + revenue + `').focus()`)
 	p.press("ArrowLeft")
-	p.until("the day", `document.querySelector('[aria-labelledby=p-revenue] [aria-live]').textContent.split(':')[0]`, "Mar 11, 2025")
+	p.until("the day", said+`.split(', So far')[0]`, "Mar 11, 2025")
 }
 
 // An axis keeps round times after the clocks changed: in Berlin on 29 March at 2:00.
@@ -232,26 +231,16 @@ func TestBrowserShowsALargeShop(t *testing.T) {
 	}
 	for i := range 500 {
 		db.Add(querytest.Key("item_revenue", "1d", head.Truncate(day), fmt.Sprintf("c%03d", i), "EUR"), 1, int64(1000-i))
-		for h := range 25 {
-			at := head.Truncate(time.Hour).Add(-time.Duration(h) * time.Hour)
-			db.Add(querytest.Key("item_revenue", "1h", at, fmt.Sprintf("c%03d", i), "EUR"), 1, int64(1000-i))
-		}
 	}
 	db.Watermark(head)
 	s := serve(t, db, "127.0.0.1:0")
 	p := startBrowser(t).open(s.url+"/overview?range=365d", 1280, 900)
-	p.until("revenue", tileOf("Money captured"), "€3,650")
+	p.until("revenue", tileOf("Money captured"), "€3,650.00")
 	p.until("the period before", `String(!!document.querySelector('`+revenue+` .lg-dash[d^=M]'))`, "true")
-	p.until("the greatest categories", `[...document.querySelectorAll('.heat text[x="0"]')].map(e => e.textContent).join()`,
-		"c000,c001,c002,c003,c004,c005,c006")
-	p.until("all currencies", `String(document.querySelectorAll('.head [aria-label^=Currency] option').length)`, "17")
-
-	p.eval(`document.querySelector('.chip.add').click()`)
-	p.until("the question", `String(!!document.querySelector('dialog select'))`, "true")
-	p.eval(`(e => { e.value = 'category'; e.dispatchEvent(new Event('change', { bubbles: true })) })(document.querySelector('dialog select'))`)
-	p.until("every category", `String(document.querySelectorAll('dialog datalist option').length)`, "500")
-	p.eval(`document.querySelector('dialog input').value = 'c499'; document.querySelector('dialog form .pri').click()`)
-	p.until("the least in the address", address("where"), "category:c499")
+	p.until("the greatest categories", categories+`.slice(0, 7)`, "c000,c001,c002,c003,c004,c005,c006")
+	p.until("all currencies", `document.querySelectorAll('[aria-label=Currency] option:not([value=""])').length`, "17")
+	p.visit(s.url + "/overview?range=365d&where=category:c499")
+	p.until("the least category", tileOf("Value of items ordered"), "€5.01")
 	p.noErrors()
 }
 
@@ -259,17 +248,17 @@ func TestBrowserShowsALargeShop(t *testing.T) {
 func TestBrowserHoldsListsStill(t *testing.T) {
 	s, head := openShop(t)
 	p := startBrowser(t).open(s.url+"/overview?range=1h", 1280, 900)
-	names := `[...document.querySelectorAll('.bars.wide .ell')].map(e => e.textContent).join()`
-	p.until("what sells", `String(document.querySelectorAll('.bars.wide button').length)`, "7")
+	names := categories + `.join()`
+	p.until("what sells", categories+`.length`, "8")
 	before := p.eval(names)
-	p.hover(".bars.wide li:nth-child(2) button")
+	p.hover("[data-panel=top] li:nth-child(2) button")
 	// A list also keeps its order for two seconds after a change. Move the page's clock past those.
 	const skipHold = `(now => { performance.now = () => now() + 2100 })(performance.now.bind(performance))`
 	p.eval(skipHold)
 	for _, w := range querytest.Windows {
 		s.Add(querytest.Key("item_revenue", w.Name, head.Truncate(w.Length), "Bikes", "EUR"), 1, 1_000_000_00)
 	}
-	p.until("the new value", `String([...document.querySelectorAll('.bars.wide li')].some(e => /Bikes€1/.test(e.textContent)))`, "true")
+	p.until("the new value", `String([...document.querySelectorAll('.board-rows li')].some(e => /Bikes€1,0\d\d,/.test(e.textContent)))`, "true")
 	if got := p.eval(names); got != before {
 		t.Errorf("under the pointer %s became %s", before, got)
 	}

@@ -171,12 +171,6 @@ func (p *page) click(selector string) {
 	p.run(nil, "click", p.id, selector)
 }
 
-// drag drags the mouse over an element, from one share of its width to another.
-func (p *page) drag(selector string, from, to float64) {
-	p.t.Helper()
-	p.run(nil, "drag", p.id, selector, from, to)
-}
-
 func (p *page) noErrors() {
 	p.t.Helper()
 	for _, e := range p.errors() {

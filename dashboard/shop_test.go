@@ -46,17 +46,19 @@ func TestBrowserShowsTheShopsDaysInItsCurrency(t *testing.T) {
 	s := serve(t, db, "127.0.0.1:0", withShop(query.Shop{Zone: india, Currency: "INR", Rate: rate}))
 	p := startBrowser(t).open(s.url+"/overview?range=today", 1280, 900)
 	p.until("the heading", `document.querySelector('.head p').textContent`,
-		"Mar 11, 2025 00:00–09:00 Asia/Kolkata, compared with a week earlier")
+		"Mar 11, 2025 00:00–09:00 Asia/Kolkata")
+	p.until("the comparison", comparison, "A week earlier")
 	p.until("today's revenue", tileOf("Money captured"), "₹600.00")
-	p.until("what it leaves out", `document.querySelector('.tile[aria-label^=Money] .spark').textContent`,
-		"67% of orders, no rate for GBP")
-	p.until("no change, because only today lacks a rate", captionOf("Money captured"), "no comparison yet")
+	p.until("what it leaves out", `document.querySelector('.tile[aria-label^=Money] .board-gaps').textContent`,
+		"67% of payments, no rate for GBP")
+	p.until("no change, because only today lacks a rate", captionOf("Money captured"), "no comparison")
 	p.visit(s.url + "/overview?range=today&currency=INR")
-	p.until("the exact amount", tileOf("Money captured")+" + "+captionOf("Money captured"), "₹200.00down 60.0%")
+	p.until("the exact amount", tileOf("Money captured")+" + "+captionOf("Money captured"),
+		"₹200.00down 60.0% from ₹500.00")
 	p.visit(s.url + "/overview?range=30d&currency=INR&table=p-revenue")
-	p.until("the days", `[...document.querySelectorAll('[aria-labelledby=p-revenue] tbody a')]
-		.map(a => a.closest('tr').cells[0].textContent + ' ' + a.textContent).join('; ')`,
-		"Mar 3, 2025 00:00 ₹7,000; Mar 4, 2025 00:00 ₹500.00; Mar 10, 2025 00:00 ₹90.00; Mar 11, 2025 00:00 ₹200.00")
+	p.until("the days", `[...document.querySelectorAll('[aria-labelledby=p-revenue] tbody tr')]
+		.map(r => r.cells[0].textContent + ' ' + r.cells[2].textContent).filter(t => !t.endsWith('₹0.00')).join('; ')`,
+		"Mar 3, 2025 00:00 ₹7,000.00; Mar 4, 2025 00:00 ₹500.00; Mar 10, 2025 00:00 ₹90.00; Mar 11, 2025 00:00 ₹200.00")
 	p.noErrors()
 }
 
@@ -71,8 +73,8 @@ func TestBrowserComparesWithAWeekEarlier(t *testing.T) {
 	db.Count("revenue", head.Add(-20*time.Minute), 1, 5_00, "paypal", "eu", "FR", "EUR")
 	db.Watermark(head)
 	p := startBrowser(t).open(serve(t, db, "127.0.0.1:0").url+"/overview?range=1h", 1280, 900)
-	p.until("the outage", captionOf("Payment success"), "down 90.0 pp worse")
-	p.until("a rise from nothing", captionOf("Money captured"), "none a week earlier")
+	p.until("the outage", captionOf("Payment success"), "down 90.0 pp worse from about 90.0%")
+	p.until("a rise from nothing", captionOf("Money captured"), "up new from about €0.00")
 	p.noErrors()
 }
 

@@ -4,7 +4,7 @@
 //
 //	query/ live/              core: metric queries; live push
 //	route/ api/               what all routes share; the assembled HTTP API
-//	incidents/                monitors, normal ranges and panels
+//	incidents/                monitors, normal ranges and boards
 //	checkout/ verdict/        answers before payment; verdicts and holds
 //	queue/ lists/             cases and decisions; lists
 //	ledger/ learning/         results; suggestions and models

@@ -1,6 +1,7 @@
 // The dashboard as people use it, in one browser. cmd/weir's TestDashboardInABrowser runs it.
 import { after, before, describe } from 'node:test'
 import { launch } from './browser.mjs'
+import { boards } from './boards.mjs'
 import { casePage } from './case.mjs'
 import { cases } from './cases.mjs'
 import { connections } from './connections.mjs'
@@ -50,7 +51,7 @@ describe('the dashboard', { concurrency: true }, () => {
   after(() => browser?.close())
 
   describe('on the shared shop', { concurrency: 1 }, () => {
-    const declared = inOrder(look, places, today, money, cases, work, explore, guards, monitors, links, lists, newRule,
+    const declared = inOrder(look, places, today, money, cases, work, explore, boards, guards, monitors, links, lists, newRule,
       orders, find, decisions, recovery, live, casePage)
     if (declared.length) before(async () => { shop = await Shop.open() })
     after(() => shop?.close())

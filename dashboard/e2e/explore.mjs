@@ -1,9 +1,9 @@
-// Explore and the team's panels.
+// Explore.
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
-import { accessible, close, open, shows, text } from './browser.mjs'
+import { close, open, shows, text } from './browser.mjs'
 
 // The shop's first day is complete, so these hours don't change.
 const FROM = '2026-03-02T18:00:00Z', TO = '2026-03-03T00:00:00Z', HOURS = `from=${FROM}&to=${TO}`
@@ -142,38 +142,6 @@ export function explore(at) {
     })
     const words = execFileSync('sh', ['-c', command.replace('curl', 'printf "%s\\n"')], { env: { WEIR_TOKEN: 't' }, encoding: 'utf8' })
     assert.deepEqual(words.trim().split('\n').slice(-2), ['Authorization: Bearer t', "http://weir/?where=a:it's $HOME `x`"])
-    await close(page)
-  })
-
-  test('a panel is added, follows Overview’s range, and can be removed and restored', async () => {
-    const { browser, shop } = at(), page = await open(browser, `${shop.url}/explore/payments_failed?where=method:card`, { author: 'ana' })
-    const titles = `[...document.querySelectorAll('.team-panels .panel h2')].map(e => e.textContent).join()`, title = 'Cards: "<b>" #1'
-    await page.click('text=Add to dashboard')
-    await page.fill('dialog .field input', title)
-    await page.check('dialog [type=checkbox]')
-    await page.click('text=Add panel')
-    await shows(page, 'the panels', titles, title)
-
-    const send = (method, path, yaml) => shop.ask(path + '?author=ana', { method, body: yaml, headers: { 'Content-Type': 'application/yaml' } })
-    await send('PUT', '/v1/metric-definitions/brief', 'on: order.created\nvalue: count\n')
-    await send('PUT', '/v1/panels/brief', 'title: Brief\nmetric: brief\n')
-    await send('DELETE', '/v1/metric-definitions/brief')
-    await page.goto(`${shop.url}/overview?${HOURS}`)
-    const { series } = await shop.get(`/v1/metrics/payments_failed?window=all&${HOURS}&where=method:card`)
-    await shows(page, 'the panel’s total', total, String(series[0].points[0].count))
-    await shows(page, 'the panel without a metric', text('.team-panels .state b'), 'Metric removed')
-    await page.waitForSelector('.team-panels .metric-rows')
-    assert.deepEqual(await accessible(page, 'team panels'), [])
-
-    await page.click('[aria-label="Remove Brief"]')
-    await shows(page, 'the panels', titles, title)
-    const { panels } = await shop.get('/v1/panels')
-    await page.click('.team-panels [title=Remove]')
-    await shows(page, 'the panels', titles, '')
-    await page.click('.toast button:has-text("Undo")')
-    await shows(page, 'the panels', titles, title)
-    assert.deepEqual((await shop.get('/v1/panels')).panels, panels)
-    await send('DELETE', '/v1/panels/' + panels[0].id)
     await close(page)
   })
 }

@@ -240,7 +240,7 @@ export function figures(context) {
       await shows(page, 'the report', tile('Sales'), 'None known')
       await shows(page, 'its orders', text('.unpaid'), 'Not known to be paid: 1 order, €70.00')
       await navigate(page, `/overview?${range}`)
-      await shows(page, 'Overview', tile('Sales, in range'), 'None known')
+      await shows(page, 'Overview', tile('Sales'), 'None known')
       await navigate(page, '/orders/coat')
       await shows(page, 'the status', text('.head .pill'), 'Partly shipped')
       await shows(page, 'the items', text('[aria-labelledby=p-items]'), /Coat.*€20\.00 off.*Still to ship: 1 × Socks$/)

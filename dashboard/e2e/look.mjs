@@ -20,7 +20,7 @@ const RIGHT = {
     const { overview } = await shop.get('/v1/metrics'), { exponent = 2 } = overview.currencies.find(c => c.currency === overview.currency)
     const sales = () => shop.total('total_sales', { source: 'facts', where: 'currency:' + overview.currency, of: 'value' })
     await agrees(page, 'sales', tile('Sales'),
-      async () => written(page, `f.moneyText(${await sales()}, '${overview.currency}', ${exponent})`))
+      async () => written(page, `f.exact({ amount: '${await sales()}', currency: '${overview.currency}', exponent: ${exponent} })`))
     await agrees(page, 'payment success', tile('Payment success'), async () => {
       const [captured, failed, unanswered] = await Promise.all(['captured', 'failed', 'unanswered'].map(what => shop.total('payments_' + what)))
       return written(page, `f.percent(${captured / (captured + failed + unanswered)}) + '%'`)

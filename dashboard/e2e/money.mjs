@@ -10,10 +10,11 @@ export function money(at) {
   test('money without rates says which share it covers, in a symbol that names its currency', async () => {
     const { browser, shop } = at(), page = await open(browser, shop.url + '/overview?range=24h&currency=CAD')
     await shows(page, 'Canadian dollars', text(SALES + ' .v'), /^CA\$\d/)
-    await agrees(page, 'what sales cover', text(SALES + ' .spark'), async () => {
-      const { series } = await shop.get('/v1/metrics/revenue?window=all&from=now-23h/1h')
-      const count = list => list.reduce((n, s) => n + s.points[0].count, 0)
-      return `CAD orders only, ${Math.round(100 * count(series.filter(s => s.labels.currency === 'CAD')) / count(series))}%`
+    await page.selectOption('[aria-label=Currency]', '')
+    await agrees(page, 'what sales cover', text(SALES + ' .board-gaps'), async () => {
+      const range = await paramsOf(page, SALES + ' .v a'), times = `from=${range.get('from')}&to=${range.get('to')}`
+      const { converted } = await shop.get(`/v1/metrics/total_sales?source=facts&window=all&convert=true&${times}`)
+      return `${converted.currency} orders only, ${Math.round(100 * converted.count / converted.of)}%`
     })
     await close(page)
   })
@@ -38,7 +39,7 @@ export function money(at) {
     const page = await open(browser, `${shop.url}/overview?${day}&currency=EUR`)
     const total = async (metric, where = '') =>
       (await shop.get(`/v1/metrics/${metric}?window=all&${day}${where}`)).series[0].points[0].value
-    await shows(page, 'orders', tile('Orders'), (await total('orders')).toLocaleString('en-GB'))
+    await shows(page, 'orders', tile('Orders'), (await total('orders', '&where=currency:EUR')).toLocaleString('en-GB'))
     await shows(page, 'the average order', tile('Average order value'),
       '€' + (await total('average_order_value', '&source=facts&where=currency:EUR') / 100).toFixed(2))
     await close(page)
@@ -53,7 +54,7 @@ export function money(at) {
     await mock(page, '**/v1/status', r => r.fulfill({ json: { ...status, rules: { ...status.rules, revision: 2 } } }))
     await page.route('**/v1/rulebook/revisions', r => r.fulfill({ json: { revisions } }))
     await page.goto(shop.url + '/overview?range=24h')
-    await shows(page, 'the labels', `[...document.querySelectorAll('.bars-t text.t')].map(e => e.textContent).join()`, '2 changes')
+    await shows(page, 'the labels', `[...document.querySelectorAll('[data-panel=revenue] text.t')].map(e => e.textContent).join()`, '2 changes')
     await page.click('button:has-text("Copy link")')
     const link = new URL(await shows(page, 'the link', 'navigator.clipboard.readText()', /from=/))
     assert.equal(Date.parse(link.searchParams.get('to')) - Date.parse(link.searchParams.get('from')), 24 * 3600e3)
@@ -63,7 +64,7 @@ export function money(at) {
   test('a phone can add a filter, and every panel of orders applies it', async () => {
     const { browser, shop } = at()
     const page = await open(browser, shop.url + '/overview?range=24h&where=method:card', { width: 360, height: 780 })
-    await page.click('.head .chip.add:visible')
+    await page.click('.explore-controls .chip.add')
     await page.selectOption('dialog select', 'country')
     await page.selectOption('dialog select[name=value]', 'FR')
     await page.click('dialog .pri')

@@ -257,13 +257,15 @@ export function questions(at) {
       const day = 'from=2025-11-28T00:00Z&to=2025-11-29T00:00Z'
       const mainCategory = o => ranked(o.items, item => item, ([item]) => item.price * item.quantity)[0][0].category
       await page.goto(`${shop.url}/overview?${day}&where=category:books&compare=year`)
-      await page.waitForSelector(panel('hours') + ' .heat')
+      await page.waitForSelector(panel('revenue') + ' .band-chart')
+      assert.equal(await page.inputValue('[aria-label=Step]'), '1h')
       const friday = orders.filter(between('2025-11-28', '2025-11-29')).filter(o => mainCategory(o) === 'books')
       await shows(page, 'the funnel', text('.fun .st a'), count(friday))
       assert.equal(await listed('.fun .st a'), friday.length)
-      await shows(page, 'the heading', text('.head p'), /compared with a year earlier$/)
-      assert.match(await page.textContent('main'), /Units sold, in range/)
-      assert.doesNotMatch(await page.textContent('main'), /be filtered|but not by|ouldn’t load/)
+      assert.equal(await page.inputValue('[aria-label="Compare with"]'), 'year')
+      assert.match(await page.textContent('main'), /Units sold/)
+      const ofOrders = page.locator('.board-cell:not([data-panel=logins_failed], [data-panel=accounts_created])')
+      assert.doesNotMatch((await ofOrders.allTextContents()).join(), /Not filtered by|ouldn’t load/)
     })
   })
 }

@@ -30,14 +30,6 @@ const PAGE_STEPS = {
   enter: (page, text) => page.keyboard.insertText(text),
   hover: (page, selector) => page.hover(selector),
   click: (page, selector) => page.click(selector),
-  async drag(page, selector, from, to) {
-    await page.hover(selector)
-    const { x, y, width, height } = await page.locator(selector).boundingBox()
-    await page.mouse.move(x + width * from, y + height / 2)
-    await page.mouse.down()
-    await page.mouse.move(x + width * to, y + height / 2)
-    await page.mouse.up()
-  },
 }
 
 for await (const line of createInterface({ input: process.stdin })) {

@@ -21,6 +21,9 @@ for (const [name, schema] of Object.entries(components.schemas)) {
 }
 // The document describes the types of these values only in words.
 for (const name of ['Point', 'Previous']) components.schemas[name].properties.value.type = ['string', 'number', 'null']
+// A request may set these to null, but responses omit them.
+for (const property of Object.values(components.schemas.BoardPanel.properties))
+  Object.assign(property, { type: [property.type].flat()[0], enum: property.enum?.filter(Boolean) })
 
 const options = { rootTypes: true, rootTypesNoSchemaPrefix: true, defaultNonNullable: false }
 const types = await openapiTS({ openapi, info, components }, options)

@@ -158,7 +158,11 @@ const OPENED = {
     create: { server: as({}), then: click('New token') }, revoke: { server: as({}), then: click('Revoke') },
     'signed-out': { server: as({ signed_in: false }), chip: /^/ },
   },
-  overview: { values: { then: page => page.focus('.bars-t, [role=slider], .chart') } },
+  overview: {
+    values: { then: page => page.focus('.band-chart') }, viewer: { server: as({ role: 'viewer' }) },
+    arranging: { then: async page => { await page.click('Edit board'); await page.waitFor('.board-handles') } },
+    add: { then: async page => { await page.click('Add panel'); await page.waitFor('dialog[open]') } },
+  },
 }
 
 const SERVER = { body: same, meta: same, post: valid }

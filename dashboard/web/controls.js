@@ -1,13 +1,11 @@
-// The top bar's range and filters.
+// The top bar's range.
 import { useState } from 'preact/hooks'
 import { html } from './html.js'
 import { Icon } from './icons.js'
 import { Dialog } from './parts.js'
 import { RANGES } from './model.js'
-import { sentence } from './say.js'
-import { choose, dropFilter, filters, ordersAt, rangeName, shownSpan } from './store.js'
+import { choose, ordersAt, rangeName, shownSpan } from './store.js'
 import { route } from './router.js'
-import { tell } from './notice.js'
 import * as f from './format.js'
 
 export const rangeWord = r => r.label ?? f.period(r.from, r.to)
@@ -35,8 +33,8 @@ export function RangePicker() {
 }
 
 // A field of the browser knows no zone: what it shows is shifted into the person's.
-const asField = t => new Date(t + f.offset(t)).toISOString().slice(0, 16)
-const ofField = text => f.fromWall(Date.parse(text + 'Z'))
+export const asField = t => new Date(t + f.offset(t)).toISOString().slice(0, 16)
+export const ofField = text => f.fromWall(Date.parse(text + 'Z'))
 
 /** Asks for a custom range, starting from the given times. */
 export function Between({ from: start, to: end, onChoose, onClose }) {
@@ -53,13 +51,4 @@ export function Between({ from: start, to: end, onChoose, onClose }) {
     <label>To (${f.zoneWord()})<input class="field" type="datetime-local" name="to" required value=${asField(end)} /></label>
     <p class="sm ${wrong ? 'bad' : 'muted'}" role="status">${wrong || 'The range is rounded out to whole minutes, hours or days, depending on its length and age.'}</p>
     <div class="row"><span class="sp"></span><button class="btn pri">Apply</button></div></form><//>`
-}
-
-/** The filters, and the button that adds one. `bare` shows only the button. */
-export function Filters({ wrap, bare }) {
-  const [asking, ask] = useState(null)
-  const open = () => import('./addfilter.js').then(ask, () => tell('Couldn’t load part of this page. Reload it.', { bad: true }))
-  return html`<div class=${'chips' + (wrap ? ' wrap' : '')}>${!bare && filters.value.map(([label, value]) => { const text = `${sentence(label)}: ${value}`; return html`<span class="chip on" key=${text} title=${text}><span class="ell">${text}</span>
-      <button aria-label=${'Remove filter ' + text} onClick=${() => dropFilter(label, value)}><${Icon} name="x" size="12" /></button></span>` })}
-    <button class="chip add" onClick=${open} aria-haspopup="dialog"><${Icon} name="plus" size="12" />Filter</button></div>${asking && html`<${asking.AddFilter} onClose=${() => ask(null)} />`}`
 }

@@ -1,18 +1,18 @@
 // Ranges, conditions and axes, which many pages share. Pure: no clock, no DOM, no server.
-import { offset, parseTime, shiftDays, shiftMonths, startOfDay, startOfMonth, zone } from './format.js'
+import { offset, shiftMonths, startOfDay, startOfMonth } from './format.js'
 
 const HOUR = 3600e3, DAY = 86400e3
 
 export const RANGES = [
-  { name: '1h', label: 'Last 1 h', window: '1m', ms: 3600e3 },
-  { name: '6h', label: 'Last 6 h', window: '1m', ms: 6 * 3600e3 },
-  { name: 'today', label: 'Today', window: '1h', ms: DAY },
-  { name: '24h', label: 'Last 24 h', window: '1h', ms: 24 * 3600e3 },
-  { name: '7d', label: 'Last 7 days', window: '1h', ms: 7 * 86400e3 },
-  { name: '30d', label: 'Last 30 days', window: '1d', ms: 30 * 86400e3 },
-  { name: '90d', label: 'Last 90 days', window: '1d', ms: 90 * 86400e3 },
-  { name: '365d', label: 'Last 365 days', window: '1d', ms: 365 * 86400e3 },
-  { name: '1095d', label: 'Last 3 years', window: '1d', ms: 1095 * 86400e3 },
+  { name: '1h', label: 'Last 1 h', ms: 3600e3 },
+  { name: '6h', label: 'Last 6 h', ms: 6 * 3600e3 },
+  { name: 'today', label: 'Today', ms: DAY },
+  { name: '24h', label: 'Last 24 h', ms: 24 * 3600e3 },
+  { name: '7d', label: 'Last 7 days', ms: 7 * 86400e3 },
+  { name: '30d', label: 'Last 30 days', ms: 30 * 86400e3 },
+  { name: '90d', label: 'Last 90 days', ms: 90 * 86400e3 },
+  { name: '365d', label: 'Last 365 days', ms: 365 * 86400e3 },
+  { name: '1095d', label: 'Last 3 years', ms: 1095 * 86400e3 },
   { name: 'yesterday', label: 'Yesterday', days: 1, back: 1 },
   { name: 'week', label: 'This week', days: 7, back: 0 },
   { name: 'last-week', label: 'Last week', days: 7, back: 1 },
@@ -22,8 +22,6 @@ export const RANGES = [
   { name: 'last-year', label: 'Last year', months: 12, back: 1 },
   { name: 'all', label: 'All time' },
 ]
-export const STEP = { '1m': 60e3, '1h': 3600e3, '1d': 86400e3 }
-export const STEP_NAME = { '1m': '1 min windows', '1h': '1 h windows', '1d': '1 day windows' }
 
 export const rangeOf = name => RANGES.find(r => r.name === name) ?? RANGES[0]
 
@@ -47,108 +45,15 @@ export function spanOf(name, watermark, { first = 0, last = 0 } = {}) {
   return [to - ms, to]
 }
 
-const KEPT = { '1m': 48 * 3600e3, '1h': 90 * 86400e3, '1d': 7300 * 86400e3 } // as the default metrics are; a shop that keeps less says so in an error
-const MAX_BARS = 400
-
-/** The window in which a span of time is best seen: the finest that is kept that long and does not draw more bars than can be told apart. */
-export const windowFor = (from, to, watermark, stored) =>
-  Object.keys(STEP).find(w => (to - from) / STEP[w] <= MAX_BARS && isKept(w, from, watermark, stored)) ?? '1d'
-
-/** Reports whether a window can be read at time t. The facts have every hour since `stored`. */
-export const isKept = (window, t, watermark, stored = Infinity) =>
-  watermark - t <= KEPT[window] || (window === '1h' && t >= stored)
-
 /** A time as the address writes it: to the minute, in UTC. */
 export const minuteOf = t => new Date(t).toISOString().slice(0, 16) + 'Z'
 
 export const floorTo = (t, step) => Math.floor(t / step) * step
 export const roundTo = (t, step) => Math.round(t / step) * step
-export const iso = t => new Date(t).toISOString()
 
-/**
- * Returns the range that an address asks for: `from` and `to`, rounded out to windows, or one of RANGES, which end at
- * the watermark. A custom range has `base`, the range to go back to. A range that begins at midnight has `start`. `tz`
- * is set if its windows aren't stored ones, so that the server must build them. With `utcDays`, days are those of UTC.
- * A custom range that spans `keptSince` begins with the next day instead, and has `isCut`. `orders` is passed to
- * spanOf. A named range that doesn't slide with the watermark has `from` and `to` too, but no `base`. With
- * `months`, a range is compared with the same days that many months earlier.
- */
-export function rangeIn(params, usual, watermark, utcDays = false, keptSince = 0, orders = {}) {
-  const yearly = params.get('compare') === 'year' && { months: 12 }
-  const base = { ...rangeOf(params.get('range') ?? usual), ...yearly }, localDays = zone() !== 'UTC' && !utcDays
-  const custom = ['from', 'to'].map(name => parseTime(params.get(name)))
-  const isNamed = !(custom[0] < custom[1]) && (!base.ms || orders.last)
-  const [asked, b] = isNamed ? spanOf(base.name, watermark, orders) : custom
-  const oldest = floorTo(keptSince, DAY) + DAY, isCut = asked < keptSince && oldest < b, a = isCut ? oldest : asked
-  if (!(a < b)) {
-    if (base.name === 'today') {
-      const start = startOfDay(watermark)
-      return { ...base, start, ms: startOfDay(watermark, 1) - start, ...(start % HOUR && { tz: zone() }) }
-    }
-    if (base.window !== '1d' || !localDays) return base
-    return { ...base, start: startOfDay(watermark, 1 - base.ms / DAY), tz: zone() }
-  }
-  const window = windowFor(a, b, watermark, orders.stored), step = STEP[window]
-  const isLocal = !!(a % step || b % step) && (step === DAY ? localDays : step === HOUR && offset(a) % HOUR !== 0)
-  const shift = isLocal ? offset(a) : 0
-  const [from, to] = isLocal && step === DAY ? [startOfDay(a), startOfDay(b - 1, 1)]
-    : [floorTo(a + shift, step) - shift, floorTo(b + shift - 1, step) + step - shift]
-  const name = minuteOf(from) + '/' + minuteOf(to)
-  return { name, window, ms: roundTo(to - from, step), from, to,
-    ...(isNamed ? { name: base.name, label: base.label, months: base.months } : { base, ...yearly }),
-    ...(isLocal && { tz: zone() }), ...(isCut && { isCut }) }
-}
-
-/** Where the first window of a range begins. */
-export function firstOf(range, watermark) {
-  const step = STEP[range.window]
-  return range.from ?? range.start ?? floorTo(watermark, step) + step - range.ms
-}
-
-/** Reports whether a range is compared with a week earlier. Longer ones are compared with the period before. */
-export const isWeekly = range => !range.months && range.ms <= 7 * DAY + HOUR
-
-/** Returns the time that t is compared with. It has the same clock time, even if the clocks changed in between. */
-export function earlier(range, t) {
-  if (range.months && range.window === '1d' && !range.tz) // days of UTC
-    return t + roundTo(shiftMonths(t - offset(t), -range.months) - (t - offset(t)), DAY)
-  if (range.months) return shiftMonths(t, -range.months)
-  const days = isWeekly(range) ? 7 : range.ms / DAY
-  const byClock = range.window === '1d' ? range.tz : isWeekly(range)
-  return byClock ? shiftDays(t, -days) : t - (isWeekly(range) ? 7 * DAY : range.ms)
-}
-
-/**
- * Whether the earlier period is shown too: not where it would reach past what is kept, nor where it begins before the
- * shop's first order (since; 0: unknown), because every shop has grown since a period that it was open for in part.
- */
-export function hasPrevious(range, watermark, since = 0, stored = Infinity) {
-  const first = earlier(range, firstOf(range, watermark))
-  return first >= since && isKept(range.window === '1d' ? '1d' : '1h', first, watermark, stored)
-}
-
-/** As a relative time of the query API. */
-export const back = ms => `now-${Math.round(ms / 1000)}s`
-
-/** Returns `from` and `to` of a query over the range. They are on window bounds, so a total is the sum of its bars. */
-export function bounds(range) {
-  if (range.from) return { from: iso(range.from), to: iso(range.to) }
-  return { from: range.start ? iso(range.start) : back(range.ms - STEP[range.window]) + '/' + range.window }
-}
-
-/** When a range begins, as bounds wrote it. */
-export function beginOf(from, watermark) {
-  if (!from.startsWith('now-')) return Date.parse(from)
-  const step = STEP[from.split('/')[1]] ?? 1
-  return Math.floor((watermark - parseInt(from.slice(4)) * 1000) / step) * step
-}
-
-/** From when on a metric counts, where a query reaches further back: what is missing is not zero. Otherwise 0. */
-export function countedSince(metrics, { metric, filter }, watermark) {
-  const windows = metrics.find(m => m.name === metric)?.windows.filter(w => !STEP[filter.window] || filter.window === w.name) ?? []
-  const since = Math.min(...windows.map(w => w.counted_since ? Date.parse(w.counted_since) : 0))
-  return isFinite(since) && since > beginOf(filter.from, watermark) ? since : 0
-}
+/** Returns the same time some months earlier. Without `tz`, days are those of UTC. */
+export const earlier = ({ months, tz }, t) =>
+  tz ? shiftMonths(t, -months) : t + roundTo(shiftMonths(t - offset(t), -months) - (t - offset(t)), DAY)
 
 /**
  * Parses the conditions of an address into [label, value]. Any operator but the colon stays at the end of the label:
@@ -189,16 +94,6 @@ export function markLabels(marks, end, charWidth) {
     labels.push(label)
   }
   return labels
-}
-
-/**
- * The currency to show: the one chosen, else the shop's usual one, else that of most rows where filters leave none of
- * the usual.
- */
-export function currencyIn(chosen, usual, rows) {
-  const by = new Map()
-  for (const r of rows) if (r.count > 0) by.set(r.labels.currency, (by.get(r.labels.currency) ?? 0) + r.count)
-  return chosen || (by.has(usual) || !by.size ? usual : [...by].sort((a, b) => b[1] - a[1] || (a[0] < b[0] ? -1 : 1))[0][0])
 }
 
 const LATE_MS = 60e3, HISTORY_MS = 86400e3

@@ -6,17 +6,18 @@ import { Icon } from './icons.js'
 import { Dialog } from './parts.js'
 import { me, callMe } from './store.js'
 
-const notice = signal(null) // {text, undo, bad}
+const notice = signal(null) // {text, undo, bad, href}
 let timer = 0
 const NOTICE_MS = 20_000
 
 /**
  * Tells something politely. undo is called by its button and by the key u, for as long as the notice stands.
- * @param {string} text @param {{undo?: (() => void) | null, bad?: boolean}} options
+ * href is a page that shows the result.
+ * @param {string} text @param {{undo?: (() => void) | null, bad?: boolean, href?: string}} options
  */
-export function tell(text, { undo = null, bad = false } = {}) {
+export function tell(text, { undo = null, bad = false, href = '' } = {}) {
   clearTimeout(timer)
-  notice.value = { text, undo, bad }
+  notice.value = { text, undo, bad, href }
   timer = setTimeout(() => { notice.value = null }, NOTICE_MS)
 }
 export const quiet = () => { clearTimeout(timer); notice.value = null }
@@ -26,7 +27,7 @@ export const offersUndo = () => !!notice.value?.undo
 export function Notice() {
   const n = notice.value
   return html`<div role="status" aria-live="polite">${n && html`<div class="toast"><${Icon} name=${n.bad ? 'warn' : 'check'} size="14" />
-      <span>${n.text}</span><span class="sp"></span>
+      <span>${n.text}</span><span class="sp"></span>${n.href && html`<a class="btn s" href=${n.href}>Show</a>`}
     ${n.undo ? html`<button class="btn s" onClick=${undoLast}>Undo <span class="kbd">u</span></button>` : html`<button class="btn s" onClick=${quiet}>Dismiss</button>`}</div>`}</div>`
 }
 

@@ -1,14 +1,18 @@
-// The pieces that pages are made of: panels, tiles, deltas, states, sparklines, the freshness chip.
+// The pieces that pages are made of: panels, deltas, states, sparklines, the freshness chip.
 import { html } from './html.js'
 import { Icon } from './icons.js'
-import { useEffect, useErrorBoundary, useLayoutEffect, useRef } from 'preact/hooks'
-import { age, brief, clock, day, hms, moment, percent, percentText, stamp, zoneWord } from './format.js'
+import { createContext } from 'preact'
+import { useContext, useEffect, useErrorBoundary, useLayoutEffect, useRef } from 'preact/hooks'
+import { age, brief, clock, day, hms, percent, percentText, stamp, zoneWord } from './format.js'
 import { Table, Tools, isTabled } from './table.js'
 import { entityOf, entityPath, kindWord, short } from './say.js'
 import { to } from './router.js'
 import { paused } from './paused.js'
 import { useBroken } from './recover.js'
 import { isTransient } from './request.js'
+
+/** Props that override those of the Panels below. With it, a board gives another page's panel its own title. */
+export const Placement = createContext({})
 
 /**
  * The frame of everything, the same in all states. height: of the whole panel, which it then keeps. table: () => {name, head, rows}, what the
@@ -17,7 +21,9 @@ import { isTransient } from './request.js'
  * @param {{title: any, id: string, what?: any, choice?: any, span?: number, controls?: any, strip?: any, footer?: any, children?: any,
  *   height?: number, table?: any, of?: any[]}} props
  */
-export function Panel({ title, what, choice, span = 4, controls, strip, footer, children, id, height, table, of = [] }) {
+export function Panel(props) {
+  const { title, what, choice, span = 4, controls, strip, footer, children, id, height, table, of = [] } =
+    { ...props, ...useContext(Placement) }
   const ready = of.every(f => f?.ready && !f.error), tabled = table && ready && isTabled(id), kept = useKeptFocus()
   return html`<section class=${'panel c' + span + (height ? ' fixed' : '')} aria-labelledby=${id} style=${height ? { '--h': height + 'px' } : {}}>
   <header><h2 id=${id}>${title}</h2>${choice}${what && html`<p class="ell" title=${what}>${what}</p>`}<span class="sp"></span>${controls}${table && html`<${Tools} id=${id} title=${title} table=${table} ready=${ready} />`}</header>
@@ -77,15 +83,6 @@ export const Mark = () => html`<svg viewBox="0 0 24 24" aria-hidden="true"><rect
     <path d="M4 8.2h5.2c3.6 0 3 7.6 6.6 7.6H20" fill="none" stroke="var(--on-accent)" stroke-width="2.2" stroke-linecap="round" />
     <path d="M4 12h3.6c2.6 0 2.8 7.4 6 7.4H15M10.8 4.4H12c3.4 0 3.4 7.4 6 7.4h2" fill="none" stroke="var(--on-accent)" stroke-width="1.5" stroke-linecap="round" opacity=".55" /></svg>`
 
-/** value: list of [text, unit]. good: which direction is better: 1 up, -1 down, 0 neither. The whole tile is a link. */
-export const Tile = ({ label, value, delta, spark, muted, note, more, apart, href, of = [] }) => html`
-<section class="panel tile" aria-label=${label}><${AsOf} of=${of} />
-  <div class="k ell"><a class="cover" href=${href}>${label}</a>${apart && html` <span class="apart" title=${apart}><${Icon} name="nofilter" size="12" /><span class="sr">${apart}</span></span>`}</div>
-  <div class=${'v' + (muted ? ' muted' : '')}>${value.map(([text, unit], i) => html`${i > 0 && ' '}${text}${unit && html`<small>${unit}</small>`}`)}</div>
-  <div class="d ell">${note ? html`<span class="delta muted"><span>${note}</span></span>` : html`<${Delta} ...${delta} />`}${more && html`<span class="sm muted"> · ${more}</span>`}</div>
-  ${spark}
-</section>`
-
 /** v: the change; text: how it is written; good: 1 if more is better, -1 if less is, 0 if neither. */
 export const Delta = ({ v, text, good = 0, muted }) => {
   if (v == null || !isFinite(v)) return html`<span class="delta muted"><span>no previous period</span></span>`
@@ -99,7 +96,7 @@ export const relative = v => v == null ? '' : percentText(Math.abs(v))
 export const points = v => v == null ? '' : percent(Math.abs(v)) + ' pp'
 
 /** A line of values; gaps where there is none. The last point is marked. zero: its ground is zero, as counts want it, and not the least value. */
-export const Spark = ({ list, quiet, zero }) => {
+export const Spark = ({ list, quiet = false, zero = false }) => {
   const w = 120, h = 32, known = list.filter(v => v != null)
   if (known.length < 2) return html`<div class="ch spark"></div>`
   const lo = zero ? 0 : Math.min(...known), hi = Math.max(...known), d = hi - lo || 1
@@ -122,20 +119,6 @@ export const Skeleton = ({ height, says }) => html`<div class="col skeleton" ari
 /** @param {{icon: string, title: any, children?: any, height?: number, action?: any}} props */
 export const State = ({ icon, title, children, height, action }) => html`<div class="state" style=${height ? { minHeight: height + 'px' } : {}}>
     <${Icon} name=${icon} size="20" /><b class="b">${title}</b><p class="muted">${children}</p>${action && html`<div class="row">${action}</div>`}</div>`
-
-/**
- * The body of a panel in each of its states: error, not counted, loading, empty, or what it shows. retry: asks again; fix: a better button.
- * @param {{feeds: any[], height?: number, empty?: any, children?: any, retry?: () => void, fix?: any}} props
- */
-export const Stateful = ({ feeds, height, empty, children, retry, fix }) => {
-  const missing = feeds.find(f => f?.missing), failed = feeds.find(f => f?.error)
-  useBroken(isTransient(failed?.error))
-  if (missing) return html`<${State} icon="inbox" title="Metric not defined" height=${height}>The metric ${missing.missing} isn’t defined in this installation.<//>`
-  if (failed) return html`<${State} icon="warn" title="Couldn’t load this panel" height=${height} action=${fix ?? (retry && html`<button class="btn s" onClick=${retry}>Retry</button>`)}>
-      ${failed.error.param ? failed.error.param + ': ' : ''}${sentenceOf(failed.error.detail)}<//>`
-  if (feeds.some(f => !f?.ready)) return html`<${Skeleton} height=${height} says="Waiting for data" />`
-  return empty || children
-}
 
 /** One chip says how fresh the whole page is; icon and words, never colour alone. It opens what there is to say about it. */
 export const Fresh = ({ f, onOpen, onlyTrouble }) => {
@@ -171,20 +154,13 @@ export function words(f) {
   }
 }
 
-/** Says which filters a metric ignores, and which still apply. */
-export const unfiltered = (ignored, applied) => applied.length
-  ? `Filtered by ${applied.join(' and ')}, but not by ${ignored.join(' or ')}.`
-  : `This metric can’t be filtered by ${ignored.join(' or ')}.`
-
-/** The strip under a panel's title when its data is not what it seems: not all of it, not of now, or not by every filter. */
-export const Strip = ({ f, ignored = [], applied = [], since = 0 }) => {
-  const apart = [since && `Counting started ${moment(since)}. Earlier values are missing.`, ignored.length && unfiltered(ignored, applied)].filter(Boolean).join(' ')
+/** Says so if the page's figures are incomplete or out of date. */
+export const Strip = ({ f }) => {
   if (f.state === 'recovering') return html`<div class="strip info"><${Icon} name="refresh" size="14" />
       <span class="ell">weir is still loading part of its data, so these numbers may be too low.</span></div>`
-  if (f.state === 'reconnecting' || f.state === 'offline') return html`<div class="strip warn"><${Icon} name="clock" size="14" /><span class="ell">${apart} Disconnected. Showing the last known values.</span></div>`
+  if (f.state === 'reconnecting' || f.state === 'offline') return html`<div class="strip warn"><${Icon} name="clock" size="14" /><span class="ell">Disconnected. Showing the last known values.</span></div>`
   if (f.state === 'stale' && f.meta?.as_of) return html`<div class="strip warn"><${Icon} name="clock" size="14" />
-      <span class="ell">${apart} As of ${hms(Date.parse(f.meta.as_of))}, ${age(f.behindS)} ago. Waiting for newer data.</span></div>`
-  if (apart) return html`<div class="strip info"><${Icon} name=${since ? 'clock' : 'filter'} size="14" /><span class="ell">${apart}</span></div>`
+      <span class="ell">As of ${hms(Date.parse(f.meta.as_of))}, ${age(f.behindS)} ago. Waiting for newer data.</span></div>`
   return null
 }
 

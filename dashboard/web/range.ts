@@ -25,7 +25,7 @@ export function lastOrder(watermark: number) {
 /** Reports whether the open page has a time range. */
 export function hasRange() {
   const [name, id] = route.value.path
-  return !!(pageOf(name)?.overTime || pageOf(name)?.range) && !(name === 'orders' && id)
+  return !!pageOf(name)?.range && !(name === 'orders' && id)
 }
 
 const chosen = signal('')

@@ -1,9 +1,9 @@
 // What pages share: the list of metrics, the state of the connection and of the page, the range and filters, and the
 // user's name.
-import { signal, batch, computed, effect } from '@preact/signals'
+import { signal, computed, effect } from '@preact/signals'
 import { SIGN_IN } from './live.js'
-import { RANGES, conditions, currencyIn, hasPrevious, minuteOf, rangeIn, rangeOf, spanOf, written } from './model.js'
-import { facts, lastOrder, rememberRange, withRange } from './range.js'
+import { RANGES, conditions, minuteOf, rangeOf, spanOf, written } from './model.js'
+import { facts, lastOrder, rememberRange } from './range.js'
 import { parseTime, startOfDay, zoneBy } from './format.js'
 import { go, pageOf, route, set } from './router.js'
 import { readSession, session, signedOut, wanted as wantedPage } from './session.js'
@@ -17,12 +17,8 @@ export const catalogue = signal(null) // GET /v1/metrics
 /** @returns {import('weir/api').MetricInfo | undefined} */
 export const metricOf = name => catalogue.value?.metrics.find(m => m.name === name)
 export const failure = signal('') // why there is no catalogue
-export const range = signal(null) // of the pages over time, as their address says
-export const currency = signal('')
-/** Whether amounts in all currencies are converted to `currency`, rather than only that one being shown. */
-export const converts = signal(false)
-export const filters = signal([]) // [[label, value]], as the address says
-const scope = signal('') // the currency, filters and comparison that the pages over time share
+/** The address's filters, as [label, value]. */
+export const filters = computed(() => conditions(route.value.params.getAll('where').join()))
 export { paused }
 const connection = signal({ state: 'connecting' }) // live.js's freshness
 /**
@@ -34,10 +30,6 @@ export const fresh = computed(() => ({ ...connection.value,
   isBroken: broken.value > 0 || missing.value === 'failed',
   isEmpty: !catalogue.value?.overview.currency && !facts.value?.last_order, isImported: shop.value.imports_only,
   endedAt: facts.value?.partial ? 0 : lastOrder(connection.value.serverNow) }))
-export const state = computed(() => fresh.value.state)
-/** Whether what is seen is not what is: no connection, or counting lags. A quiet shop is no such thing. */
-export const aged = computed(() => ['offline', 'reconnecting', 'stale'].includes(state.value))
-export const frames = signal(0) // grows with every repaint
 /** @type {import('@preact/signals').Signal<any>} GET /v1/cases for the open ones, with the first few; null if unknown. */
 export const openCases = signal(null)
 
@@ -63,42 +55,24 @@ export function setLocal(on) {
   set({ tz: on ? 'local' : '' })
 }
 
-/** @type {Record<string, any>} What the page follows, by name: {rows, ready, error, asOf, missing, ignored, applied}. */
-export const feeds = {}
 let live = null
-
-// The range whose days the server can't build in the zone, because it no longer has their hours. It is shown in UTC days.
-export const utcDays = signal(null)
-export const askedRange = () => ['range', 'from', 'to'].map(name => route.peek().params.get(name)).join()
 
 const DAY = 86400e3
 
 export function setPaused(on) { paused.value = on ? connection.peek().serverNow ?? Date.now() : 0 }
 
-/** Changes what the pages over time show: a range, from and to (both or none), a currency, filters. It is the address that changes. */
-export function choose({ range: r, from, to, currency: c, where }) {
-  set({ step: '', cursor: '', ...(r && { range: r, from: '', to: '' }), ...(from !== undefined && { from: from && minuteOf(from), to: to && minuteOf(to) }), ...(c !== undefined && { currency: c }), ...(where && { where: written(where) }) }, false)
+/** Changes the address's range, its from and to (both or none), or its filters. */
+export function choose({ range: r, from, to, where }) {
+  set({ step: '', cursor: '', ...(r && { range: r, from: '', to: '' }), ...(from !== undefined && { from: from && minuteOf(from), to: to && minuteOf(to) }), ...(where && { where: written(where) }) }, false)
 }
 export const addFilter = (label, value) => choose({ where: [...filters.value.filter(([l, v]) => l !== label || v !== value), [label, value]] })
 export const dropFilter = (label, value) => choose({ where: filters.value.filter(([l, v]) => l !== label || v !== value) })
 export const hasFilter = (label, value) => filters.value.some(([l, v]) => l === label && v === value)
 
-export const watermarkOf = f => Date.parse(f.meta?.watermark ?? catalogue.value?.meta.watermark ?? '') || Date.now()
-/** Returns the time back to which orders are counted, or 0 if it is unknown. */
-function keptSince() {
-  const kept = catalogue.value.metrics.find(m => m.name === 'orders')?.windows.map(w => w.kept_seconds * 1000)
-  const mark = Math.max(...[fresh.peek(), catalogue.value].map(one => Date.parse(one.meta?.watermark ?? '') || 0))
-  return kept && mark ? mark - Math.max(...kept) : 0
-}
+const watermarkOf = f => Date.parse(f.meta?.watermark ?? catalogue.value?.meta.watermark ?? '') || Date.now()
 const today = computed(() => startOfDay(watermarkOf(connection.value)))
 /** Returns the time of the shop's first order, or 0 if it is unknown. */
 export const openedAt = () => Date.parse(catalogue.value.overview.since ?? '') || 0
-
-/** Whether the pages over time compare a range with an earlier one. */
-export function compares(r) {
-  const hasNoOrders = !openedAt() && catalogue.value.metrics.some(m => m.name === 'orders')
-  return !hasNoOrders && hasPrevious(r, watermarkOf(fresh.peek()), openedAt(), ordersAt().stored)
-}
 
 /**
  * Returns where the orders are, as model.spanOf takes it. Metrics may reach further back than the facts, which have
@@ -113,8 +87,8 @@ export function ordersAt(watermark = watermarkOf(fresh.peek())) {
 
 /** Returns the name of the range that a page opens with: its own, unless that has too few orders. */
 function usualRange() {
-  const { first, last } = ordersAt(), own = pageOf(route.value.path[0])?.range, enough = catalogue.value.overview.range
-  if (last) return own ? 'all' : last - first < 7 * DAY ? '7d' : '30d'
+  const own = pageOf(route.value.path[0])?.range, enough = catalogue.value.overview.range
+  if (ordersAt().last) return 'all'
   return !own || rangeOf(enough).ms > rangeOf(own).ms ? enough : own
 }
 
@@ -127,39 +101,6 @@ export function shownSpan() {
   const [from, to] = ['from', 'to'].map(name => parseTime(route.value.params.get(name)))
   const [start, end] = spanOf(from ? 'all' : rangeName(), watermarkOf(fresh.peek()), ordersAt())
   return { from: from || start, to: to || end }
-}
-
-const SHARED = ['currency', 'where', 'compare']
-/** The address of a page over time, with what is shown now. */
-export const overTime = page => withRange('/' + page + scope.value)
-
-// The address says what is shown. Pages that show something else leave it as it was.
-function readAddress() {
-  const { path, params } = route.value, answer = catalogue.value?.overview
-  if (!answer || !pageOf(path[0])?.overTime) return
-  batch(() => {
-    today.value // ranges that begin at midnight move on with the day
-    const r = rangeIn(params, usualRange(), watermarkOf(fresh.peek()), utcDays.value === askedRange(), keptSince(),
-      ordersAt())
-    if (JSON.stringify(r) !== JSON.stringify(range.peek())) range.value = r
-    readCurrency()
-    if (written(filters.peek()) !== written(conditions(params.get('where')))) filters.value = conditions(params.get('where'))
-    const shared = new URLSearchParams(SHARED.filter(n => params.get(n)).map(n => [n, params.get(n)])).toString()
-    scope.value = shared && '?' + shared
-  })
-}
-
-/**
- * Sets the currency of the address. Without one, it sets the base currency, to which all others are converted. If there
- * are no rates, it picks one in which there is something to see: filters may leave nothing of the base currency.
- */
-export function readCurrency() {
-  const asked = route.value.params.get('currency'), chosen = currencies().has(asked) ? asked : ''
-  const base = shop.value.base_currency || (catalogue.value?.overview.currency ?? '')
-  converts.value = shop.value.rates && !chosen
-  if (converts.peek()) currency.value = base
-  else if (chosen || !feeds.money || feeds.money.ready || !currency.peek()) // otherwise, wait for the rows
-    currency.value = currencyIn(chosen, base, feeds.money?.rows.values() ?? [])
 }
 
 export const retry = () => live?.retry()
@@ -226,7 +167,6 @@ export async function start() {
   live = openConnection(hear)
   adoptCatalogue(own.metrics.data)
   keep('cases', ({ data }) => { openCases.value = data }, { pushOnly: true }, '/v1/cases?status=open&sort=severity&limit=5')
-  effect(readAddress)
   effect(rememberRange)
   // A new shop's first order must show even where a proxy holds back pushes.
   setInterval(() => {
@@ -247,14 +187,4 @@ function hear(f) {
   if (f.state === connection.peek().state && performance.now() - heardAt < 500) return
   heardAt = performance.now()
   connection.value = f
-}
-
-/**
- * Pages over time follow money by currency as feeds.money: a currency that is new since the page opened can be chosen
- * at once.
- */
-export function currencies() {
-  const seen = new Map((catalogue.value?.overview.currencies ?? []).map(c => [c.currency, c.exponent ?? 2]))
-  for (const r of feeds.money?.rows.values() ?? []) if (!seen.has(r.labels.currency)) seen.set(r.labels.currency, r.exponent ?? 2)
-  return seen
 }

@@ -4,9 +4,9 @@ import { useEffect, useState } from 'preact/hooks'
 import { html } from '../html.js'
 import { Icon } from '../icons.js'
 import { Boundary, Failed, Fresh, Mark, State } from '../parts.js'
-import { Filters, RangePicker } from '../controls.js'
+import { RangePicker } from '../controls.js'
 import { Notice, Who, askWho, useKeys } from '../notice.js'
-import { catalogue, failure, fresh, me, paused, range, setPaused, start } from '../store.js'
+import { catalogue, failure, fresh, me, paused, setPaused, start } from '../store.js'
 import { hasRange } from '../range.js'
 import { PAGES, PLACES, movedTo } from './pages.js'
 import { session, signOut, signedOut } from '../session.js'
@@ -63,7 +63,6 @@ function Top({ timed, onKeys }) {
   <a class="brand" href="/" aria-label="weir, home"><${Mark} /><span>weir</span></a>
   <${Find} commands=${() => commands(onKeys)} compact=${timed} />
   ${timed && catalogue.value && html`<${RangePicker} />`}
-  ${pageOf(route.value.path[0])?.overTime && range.value && html`<span class="vr"></span><${Filters} />`}
   <span class="sp"></span>
   <${Chip} onOpen=${() => view(true)} />
   ${session.value?.exposed && html`<a class="btn s open-to-all" href="/people"><${Icon} name="warn" size="14" />No sign-in</a>`}

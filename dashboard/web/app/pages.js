@@ -14,7 +14,7 @@ const entity = () => import('./entity.js').then(m => m.Entity)
  * - `words`: more words by which Ctrl K finds the page. One that isn't a tab is found only if it has some
  * - `key`: its shortcut after `g`, which no other page may have
  * - `role`: the minimum role that sees the tab. Only the API's roles protect the data
- * - `range`: the page shares the top bar's range, and opens with this one. `overTime` also shares filters and currency
+ * - `range`: the page shares the top bar's range, and opens with this one
  * - `keeps`: the parameters that stay when the user switches between the page's views
  * - `item`, `itemUnder`: the component, and the tab to mark, for addresses that end with an id
  */
@@ -58,7 +58,7 @@ export const PAGES = {
   '/reports/payments': { place: 'Analytics', title: 'Payments', words: 'reports declines disputes chargebacks' },
   '/reports/delivery': { place: 'Analytics', title: 'Delivery', words: 'reports shipping carriers' },
   '/overview': {
-    place: 'Analytics', title: 'Overview', key: 'on', overTime: true, words: 'funnel charts',
+    place: 'Analytics', title: 'Overview', key: 'on', range: '24h', words: 'boards dashboard funnel charts',
     load: () => import('./overview.js').then(m => m.Overview),
   },
   '/explore': {

@@ -4,7 +4,7 @@ import type * as api from 'weir/api'
 import { parts, times, useHatch, useSize, windowWord } from '../chart.js'
 import { clock, stamp } from '../format.js'
 import { Fragment, h } from '../html.js'
-import { durationAxis, nice } from '../model.js'
+import { durationAxis, markLabels, nice } from '../model.js'
 import { fresh } from '../store.js'
 
 /** A point to draw: one of a metric, or one computed from those. */
@@ -239,6 +239,9 @@ function Plot(props: BandProps & { slots: Slot[]; frame: ReturnType<typeof frame
   // A day or a month is named below its point, and a time at its moment.
   const tick = (t: number) => x(step >= DAY && Math.round(step / DAY) !== 7 ? t + step / 2 : t)
   const visible = (t: number) => t >= first && t < end
+  const marks = (props.marks ?? [])
+    .filter(m => visible(ms(m.time)))
+    .map(m => ({ x: x(ms(m.time)), word: m.text.replace(/^(.{27}).{2,}/su, '$1…') }))
   return (
     <svg viewBox={`0 0 ${right + RIGHT} ${base + BOTTOM}`} aria-hidden="true">
       <pattern id={hatch} width="5" height="5" patternUnits="userSpaceOnUse" patternTransform="rotate(45)">
@@ -298,10 +301,17 @@ function Plot(props: BandProps & { slots: Slot[]; frame: ReturnType<typeof frame
         </text>
       )}
       {dot && <circle class={affected(last) ? 'band-dot bad' : 'band-dot'} cx={dot[0]} cy={dot[1]} r="3.5" />}
-      {props.marks
-        ?.filter(m => visible(ms(m.time)))
-        .map(m => (
-          <path class="mark-d" d={`M${x(ms(m.time))} ${top - 4}l4 4l-4 4l-4-4z`} />
+      {marks.map(m => (
+        <>
+          <path class="mark-l" d={`M${m.x} ${top}V${base}`} />
+          <path class="mark-d" d={`M${m.x} ${top - 4}l4 4l-4 4l-4-4z`} />
+        </>
+      ))}
+      {!props.since &&
+        markLabels(marks, right, CHAR_WIDTH).map(l => (
+          <text class="t" x={Math.max(0, l.left)} y={top - 6}>
+            {l.word}
+          </text>
         ))}
       {visible(since) && (
         <>

@@ -94,13 +94,13 @@ function timeOf({ created_at }: api.ListedOrder) {
   return f.newDay(at, Date.now()) || f.hms(at)
 }
 
-export function OrderFeed({ limit = 8 }: { limit?: number }) {
-  const { answer, list, orders, hold } = useOrders(`/v1/orders?limit=${limit}`, CALM)
+export function OrderFeed({ limit = 8, search = '' }: { limit?: number; search?: string }) {
+  const { answer, list, orders, hold } = useOrders(`/v1/orders?limit=${limit}${search && '&' + search}`, CALM)
   const entrance = useArrivals(list?.orders.map(keyOf))
   const empty = list?.meta.partial ? (
     <Skeleton height={160} says="Indexing orders…" />
   ) : (
-    <State icon="inbox" title="No orders yet" />
+    <State icon="inbox" title={search ? 'No orders match' : 'No orders yet'} />
   )
   return (
     <div {...hold}>

@@ -2,7 +2,7 @@
 let ruler: CanvasRenderingContext2D | undefined
 
 /** Returns the width of a chart's label in pixels. */
-export function textWidth(text: string): number {
+function textWidth(text: string): number {
   if (!ruler) {
     ruler = document.createElement('canvas').getContext('2d')!
     ruler.font = `600 12px ${getComputedStyle(document.body).fontFamily}`

@@ -6,7 +6,6 @@ import { Icon } from '../icons.js'
 import { withFilters, withRange } from '../range.js'
 import { allPages, pageOf, route } from '../router.js'
 import { hasRole } from '../session.js'
-import { overTime } from '../store.js'
 import { InboxBadge } from './inbox.js'
 
 interface Page {
@@ -43,7 +42,6 @@ export function addressOf(at: string): string {
   const { path, params } = route.value
   const name = at.split('/')[1]
   const page = pageOf(name)
-  if (page.overTime) return overTime(name)
   if (!page.keeps || name !== path[0]) return page.range ? withRange(at) : at
   const search = query(Object.fromEntries(page.keeps.map((kept: string) => [kept, params.getAll(kept)])))
   return at + (search && '?' + search)

@@ -176,7 +176,6 @@ export function Watch(props: Trying) {
             line={line}
             values={values}
             before={undefined}
-            zoom={undefined}
             write={(v: number) => plural(v, 'order')}
             axis={(v: number) => number(v)}
             range="connect"

@@ -1,21 +1,18 @@
-// What can be done with a view: share it, monitor it, and add it to the dashboard.
-import { useState } from 'preact/hooks'
+// What can be done with a view: share it, monitor it, and add it to a board.
 import { at } from '../../base.js'
 import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
 import { tell } from '../../notice.js'
 import { copy } from '../../parts.js'
-import { hasRole, session } from '../../session.js'
+import { session } from '../../session.js'
 import { AlertMe } from '../../ui/alertme.js'
 import { curl } from '../../ui/curl.js'
-import { lazy } from '../../ui/lazy.js'
+import { AddToBoard } from '../../ui/metric/addtoboard.js'
 import { addressWith } from '../../ui/metric/controls.js'
 import { chartPath, figuresPath, iso } from '../../ui/metric/load.js'
 import type { Period } from '../../ui/metric/period.js'
-import { byLabel, isLive } from '../../ui/metric/view.js'
+import { byLabel, pinOf } from '../../ui/metric/view.js'
 import type { View } from '../../ui/metric/view.js'
-
-const AddPanel = lazy(() => import('./addpanel.js').then(m => m.AddPanel))
 
 function Share({ view, period }: { view: View; period: Period }) {
   const absolute = (path: string) => location.origin + at(path)
@@ -48,19 +45,12 @@ function Share({ view, period }: { view: View; period: Period }) {
 }
 
 export function Actions({ view, period }: { view: View; period: Period | null }) {
-  const [adding, setAdding] = useState(false)
   const { metric, where, quantile } = view
   return (
     <>
       {period && <Share view={view} period={period} />}
       {metric.kind !== 'top' && <AlertMe metric={metric.name} where={byLabel(where)} quantile={Number(quantile)} />}
-      {hasRole('analyst') && isLive(view) && (
-        <button class="btn pri s" aria-haspopup="dialog" onClick={() => setAdding(true)}>
-          <Icon name="plus" size="12" />
-          Add to dashboard
-        </button>
-      )}
-      {adding && <AddPanel view={view} onClose={() => setAdding(false)} />}
+      <AddToBoard of={{ show: 'chart', ...pinOf(view) }} />
     </>
   )
 }

@@ -16,6 +16,7 @@ import { type Subject, subjectOf, useDecisions } from '../../ui/cases/dock.js'
 import { Totals } from '../../ui/cases/money.js'
 import { isDemoLoading } from '../../ui/demo.js'
 import { hasCases, toDo } from '../../ui/inbox.js'
+import { AddToBoard } from '../../ui/metric/addtoboard.js'
 import { hasRole } from '../../session.js'
 import { Chips, Choice, Filters } from './filters.js'
 import { Preview, useWide } from './preview.js'
@@ -172,6 +173,10 @@ export function Inbox() {
               </button>
             </>
           )}
+          {isCases && tab !== 'mine' && (
+            <AddToBoard name="Cases" of={{ show: 'cases', query: query({ ...filter, sort }) }} />
+          )}
+          {kind === 'incidents' && <AddToBoard of={{ show: 'incidents', title: 'Incidents', query: 'status=all' }} />}
         </header>
         <div class="cases-tabs">
           <Kinds current={kind} />

@@ -24,7 +24,6 @@ export function Lag() {
           line={{ first, last, count, step: MINUTE, closed: count - 1 }}
           values={values}
           before={null}
-          zoom={null}
           write={(n: number) => plural(n, 'record')}
           axis={(n: number) => records(Math.round(n))}
           range="lag"

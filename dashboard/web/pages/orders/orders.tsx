@@ -13,6 +13,7 @@ import { shop } from '../../shop.js'
 import { openedAt } from '../../store.js'
 import { caseMoney, moneyNote } from '../../ui/cases/money.js'
 import { OrderStatus, keyOf, totalOf, useOrders } from '../../ui/feed.js'
+import { AddToBoard } from '../../ui/metric/addtoboard.js'
 import { formatOf, whereParam } from '../../ui/metric/view.js'
 import { nameOf } from '../../ui/names.js'
 import { NoOrders, hasOrders } from '../../ui/noorders.js'
@@ -65,6 +66,7 @@ export function Orders() {
         </p>
         <span class="sp" />
         {list && list.total > 0 && !list.meta.partial && <Exports of={chosen} total={list.total} />}
+        <AddToBoard of={pinOf(chosen)} />
       </div>
       <div class="orders-tools">
         <Search q={chosen.q} />
@@ -98,6 +100,14 @@ export function Orders() {
     </main>
   )
 }
+
+/** Returns the list as a board's panel. A list of any date stays one, and any other follows the board's range. */
+const pinOf = ({ where, range, from, to, ...others }: Selection) => ({
+  show: 'orders' as const,
+  query: query({ ...others, cursor: '' }),
+  where: whereParam(where),
+  range: from || to || (range && range !== 'all') ? undefined : 'all',
+})
 
 /** Returns the figure that led to the list, or '' if it is just the number of orders or can't have the same filters. */
 function useFigure(of: Selection, { from, to, total, meta }: api.OrderList) {

@@ -1,9 +1,11 @@
 // The chart of a report's chosen tile.
 import { Fragment, h } from '../../html.js'
 import { go, to } from '../../router.js'
+import { AddToBoard } from '../../ui/metric/addtoboard.js'
 import { MetricChart } from '../../ui/metric/chart.js'
 import { zoom } from '../../ui/metric/controls.js'
 import { useWhy } from '../../ui/metric/explain.js'
+import { pinOf } from '../../ui/metric/view.js'
 import type { Measure } from './measures.js'
 import { viewOf } from './values.js'
 import type { Scope } from './values.js'
@@ -39,6 +41,7 @@ export function Chart({ scope, of, span, warnings, carry }: Props) {
       span={span}
       note={warnings}
       bare
+      controls={<AddToBoard name={'Chart of ' + of.title} of={{ show: 'chart', ...pinOf(view) }} />}
       footer={footer}
       onPick={zoom}
       {...why}

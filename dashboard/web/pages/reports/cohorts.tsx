@@ -8,7 +8,7 @@ import { Behind, unsaid } from '../../ui/notes.js'
 import type { Filter, View } from '../../ui/metric/view.js'
 import { measureOf } from './measures.js'
 import { fileOf } from './split.js'
-import { Value, loadFormulas, ordersOf, useAnswers } from './values.js'
+import { AddTable, Value, loadFormulas, ordersOf, useAnswers } from './values.js'
 import type { Scope } from './values.js'
 
 const MONTHS = 12
@@ -53,6 +53,7 @@ export function Cohorts({ scope, said }: { scope: Scope; said: string[] }) {
       title="Cohorts"
       what="share of new customers who ordered again"
       span={12}
+      controls={<AddTable id="cohorts" title="Cohorts" />}
       of={[{ ready: !!loaded.data }]}
       footer={prose([note, ...unsaid(warnings, said)].join(' '))}
       table={() => fileOf(view, BY, [customers], rows, warnings)}

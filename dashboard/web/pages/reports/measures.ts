@@ -1,5 +1,6 @@
 // The numbers that reports show. They are the server's figures; this adds what each needs from the shop.
-import { figureOf } from '../../range.js'
+import { query, useLive } from '../../api.js'
+import { facts, figureOf } from '../../range.js'
 import { STAND_INS, titleOf } from '../../ui/figures.js'
 import type { Filter } from '../../ui/metric/view.js'
 
@@ -101,6 +102,16 @@ export const FORMULAS: Record<string, Record<string, string>> = {
 
 /** Reports whether the shop sends something. */
 export type Has = (need: Need) => boolean
+
+const RECEIVED = '/v1/facts/orders?' + query({ value: Object.entries(NEEDS).map(need => need.join('=')) })
+
+/** Follows what the shop sends. Call `has` only once `received` has data. */
+export function useHas() {
+  const received = useLive(facts.value?.last_order ? RECEIVED : null, { interval: 2000, minor: true })
+  const has: Has = need =>
+    need === 'shipments' ? has('dispatches') || has('deliveries') : received.data.rows[0]?.values[need] > 0
+  return { received, has }
+}
 
 /** Returns the measures that the shop has the data for, or their stand-ins. */
 export const available = (names: string[], has: Has): Measure[] =>

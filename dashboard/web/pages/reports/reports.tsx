@@ -1,5 +1,5 @@
 // Draws any of the declared reports: tiles, a chart of the chosen tile, and tables.
-import { query, useLive } from '../../api.js'
+import { query } from '../../api.js'
 import { Fragment, h } from '../../html.js'
 import { Asked, State } from '../../parts.js'
 import { facts } from '../../range.js'
@@ -17,7 +17,7 @@ import { fieldOf, pageView, whereParam } from '../../ui/metric/view.js'
 import type { Metric } from '../../ui/metric/view.js'
 import { REPORTS } from './declarations.js'
 import type { Report } from './declarations.js'
-import { NEEDS, available } from './measures.js'
+import { available, useHas } from './measures.js'
 import type { Has, Measure, Need } from './measures.js'
 import { Statement, Tile, UnpaidOrders, bridge, useTotals } from './totals.js'
 import { viewOf } from './values.js'
@@ -28,7 +28,6 @@ const Cohorts = lazy(() => import('./cohorts.js').then(m => m.Cohorts))
 const SplitTable = lazy(() => import('./split.js').then(m => m.SplitTable))
 
 const SHARED = ['range', 'from', 'to', 'compare', 'where', 'tz']
-const RECEIVED = '/v1/facts/orders?' + query({ value: Object.entries(NEEDS).map(need => need.join('=')) })
 
 /** Returns an address with this page's range, comparison and filters. */
 function carry(path: string, changes = {}) {
@@ -50,10 +49,8 @@ const Nothing = ({ title, children }: { title: string; children: string }) => (
 export function Reports({ id }: { id?: string }) {
   const name = id || 'sales'
   const catalogue = useCatalogue()
-  const received = useLive(facts.value?.last_order ? RECEIVED : null, { interval: 2000, minor: true })
+  const { received, has } = useHas()
   useBroken(!facts.value)
-  const has: Has = need =>
-    need === 'shipments' ? has('dispatches') || has('deliveries') : received.data.rows[0]?.values[need] > 0
   return (
     <main class="main reports" id="main" tabIndex={-1}>
       <div class="head">

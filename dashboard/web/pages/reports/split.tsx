@@ -33,7 +33,7 @@ import type { Column } from '../../ui/sortable.js'
 import type { Split } from './declarations.js'
 import { FORMULAS, available } from './measures.js'
 import type { Measure } from './measures.js'
-import { Value, currencyOf, loadFormulas, loadMeasure, ordersOf, useAnswers, viewOf } from './values.js'
+import { AddTable, Value, currencyOf, loadFormulas, loadMeasure, ordersOf, useAnswers, viewOf } from './values.js'
 import type { Row, Scope, Span } from './values.js'
 
 const FIRST_ROWS = 10
@@ -243,7 +243,7 @@ export function SplitTable({ scope, split, said }: { scope: Scope; split: Split;
       id={'p-' + split.id}
       title={split.title}
       span={split.span ?? 6}
-      controls={choice}
+      controls={[choice, <AddTable id={split.id} title={split.title} where={scope.view.where} by={by} />]}
       of={[{ ready: !!data }]}
       footer={prose([split.note, ...unsaid(warnings, said).filter(w => !isAboutUnpaid(w))].join(' ').trim())}
       table={() => fileOf(view, by, measures, sorted(rows, columns, sort), warnings)}

@@ -4,14 +4,15 @@ import { h } from '../../html.js'
 import { AsOf, Asked, Panel } from '../../parts.js'
 import { facts, figureOf } from '../../range.js'
 import { Unpaid } from '../../ui/caveats.js'
+import { AddToBoard } from '../../ui/metric/addtoboard.js'
 import { Change } from '../../ui/metric/change.js'
-import { comparisonWord, fieldOf } from '../../ui/metric/view.js'
+import { comparisonWord, fieldOf, pinOf } from '../../ui/metric/view.js'
 import { judge } from '../../ui/metric/ranking.js'
 import type { Figure } from '../../ui/metric/ranking.js'
 import type { Report } from './declarations.js'
 import { available, measureOf } from './measures.js'
 import type { Measure } from './measures.js'
-import { Value, currencyOf, loadMeasure, ordersOf, useAnswers, viewOf, write } from './values.js'
+import { AddTable, Value, currencyOf, loadMeasure, ordersOf, useAnswers, viewOf, write } from './values.js'
 import type { Scope } from './values.js'
 
 type Lines = NonNullable<Report['statement']>
@@ -56,6 +57,10 @@ export function Tile(props: { scope: Scope; of: Measure; totals: Totals; href: s
           {of.title}
         </a>
       </div>
+      <AddToBoard
+        name={of.title}
+        of={{ show: 'number', ...pinOf(viewOf(scope, of)), range: of.allTime ? 'all' : undefined }}
+      />
       <div class="v">
         {figure ? <Value view={scope.view} of={of} {...figure} span={data.period} /> : <div class="sk w" />}
       </div>
@@ -105,11 +110,13 @@ export function Statement({ scope, lines, totals }: { scope: Scope; lines: Lines
     ? 'A sale counts on the day of its first payment, and a return on the day of the refund.'
     : 'Tax, shipping and discounts that your shop doesn’t report are part of gross and net sales.'
   const rest = bridge().filter(([sign, name]) => sign === '=' || data?.figures[name]?.value)
+  const title = rest.length ? 'From gross sales to money captured' : 'From gross sales to sales'
   return (
     <Panel
       id="p-statement"
       span={5}
-      title={rest.length ? 'From gross sales to money captured' : 'From gross sales to sales'}
+      title={title}
+      controls={<AddTable id="statement" title={title} where={scope.view.where} />}
       footer={footer}
       of={[{ ready: !!data }]}
       table={() => fileOf(scope, [...lines, ...rest], data!)}

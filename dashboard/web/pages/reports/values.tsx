@@ -7,6 +7,7 @@ import { ordersLink } from '../../links.js'
 import { shop } from '../../shop.js'
 import { NONE_KNOWN } from '../../ui/figures.js'
 import { Behind } from '../../ui/notes.js'
+import { AddToBoard } from '../../ui/metric/addtoboard.js'
 import { loadFigures, onlyCurrency, pageParams, sliding, timeParam, useLoaded } from '../../ui/metric/load.js'
 import type { Catalogue, Get } from '../../ui/metric/load.js'
 import type { Period } from '../../ui/metric/period.js'
@@ -113,3 +114,16 @@ export function Value({ view, of, value, isUnpaid, span, slice }: ValueProps) {
     </Behind>
   )
 }
+
+/** The button that adds a report's table to a board, where pinned.tsx shows it. */
+export const AddTable = ({
+  id,
+  title,
+  where = [],
+  by,
+}: {
+  id: string
+  title: string
+  where?: Filter[]
+  by?: string[]
+}) => <AddToBoard name={title} of={{ show: 'report', title, query: 'table=' + id, where: whereParam(where), by }} />

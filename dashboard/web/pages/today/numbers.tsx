@@ -7,6 +7,7 @@ import { plural } from '../../say.js'
 import { exploreLink, ordersLink } from '../../links.js'
 import { coverageNote } from '../../shop.js'
 import { SALES } from '../../ui/figures.js'
+import { AddToBoard } from '../../ui/metric/addtoboard.js'
 import { nameOf } from '../../ui/names.js'
 import { type Day, SUCCESS, earlierWord, isNamed, ordersOf, reportLink, soFar, timeOn } from './figures.js'
 import { type Totals, successTone, useEarlier, useMetric } from './figures.js'
@@ -76,6 +77,7 @@ function Row({ of, day, isAlarmed }: { of: Totals[string]; day: Day; isAlarmed: 
         <a class="plain" href={exploreLink({ metric, from: day.start, to: day.end })}>
           {title}
         </a>
+        <AddToBoard name={title} of={{ show: 'number', metric, range: 'today' }} />
         {note && <span class="sm muted block">{note}</span>}
       </td>
       <td class={'r today-now' + (low ? ' bad' : '')}>

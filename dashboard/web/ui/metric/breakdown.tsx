@@ -7,6 +7,7 @@ import { h } from '../../html.js'
 import { Asked, Panel, State } from '../../parts.js'
 import { Bar, Sortable, sorted } from '../sortable.js'
 import type { Column } from '../sortable.js'
+import { AddToBoard } from './addtoboard.js'
 import { Change } from './change.js'
 import { Behind, Warnings } from '../notes.js'
 import { MAX_ROWS, loadFigures, useLoaded } from './load.js'
@@ -17,7 +18,7 @@ import { rank } from './ranking.js'
 import type { Row } from './ranking.js'
 import { isAboutUnpaid, titleOf } from '../figures.js'
 import { nameOf } from '../names.js'
-import { comparisonWord, formatOf, hasNormal, inFile, isAdditive, isAverage } from './view.js'
+import { comparisonWord, formatOf, hasNormal, inFile, isAdditive, isAverage, pinOf } from './view.js'
 import type { Filter, View } from './view.js'
 
 const FIRST_ROWS = 12
@@ -246,7 +247,7 @@ export function Breakdown({ view: asked, catalogue, narrow, choice, hasChart, so
       id="p-breakdown"
       title="Breakdown"
       span={12}
-      controls={worst}
+      controls={[worst, <AddToBoard name="Breakdown" of={{ show: 'table', ...pinOf(view), by: view.by }} />]}
       choice={choice}
       strip={<Warnings of={warnings.filter(w => !hasChart || !isAboutUnpaid(w))} />}
       of={[{ ready: !!data }]}

@@ -1,12 +1,16 @@
-// A panel with a metric's total, its change and its chart. Explore, the team's panels and the Metrics page share it.
+// A panel with a metric's total, its change and its chart. It also has the marks and the monthly goal.
 import type { ComponentChildren } from 'preact'
+import { useState } from 'preact/hooks'
 import type * as api from 'weir/api'
 import { useLive } from '../../api.js'
 import * as f from '../../format.js'
 import { Fragment, h } from '../../html.js'
+import { Icon } from '../../icons.js'
 import { Asked, Panel, State } from '../../parts.js'
 import { windowWord } from '../../chart.js'
 import { BandChart } from '../band.js'
+import { lazy } from '../lazy.js'
+import { hasRole } from '../../session.js'
 import { coverageNote } from '../../shop.js'
 import { Change } from './change.js'
 import { loadChart, useLoaded, watermarkOf } from './load.js'
@@ -15,15 +19,15 @@ import { Behind, Warnings } from '../notes.js'
 import { useOrdersLink } from './orders.js'
 import { overlaps, periodOf } from './period.js'
 import type { Period } from './period.js'
-import { isUnsettled, judge } from './ranking.js'
+import { judge } from './ranking.js'
 import { NONE_KNOWN, titleOf } from '../figures.js'
-import { QUANTILES, comparisonWord, formatOf, inFile, isAverage } from './view.js'
+import { QUANTILES, comparisonWord, formatOf, inFile, isAverage, whereParam } from './view.js'
 import type { View } from './view.js'
+import { caveatsOf, eventsWord, spanWord } from './words.js'
 
-export const spanWord = ({ from, to, until, step, bounds }: Period) =>
-  until === to && step.ms < 86400e3
-    ? f.period(from, to)
-    : f.span(from, Math.max(from + 1, until), from === bounds[0] ? step.ms : 0)
+const GoalDialog = lazy(() => import('./goal.js').then(m => m.GoalDialog))
+const MarksDialog = lazy(() => import('./marks.js').then(m => m.MarksDialog))
+const Progress = lazy(() => import('./goal.js').then(m => m.Progress))
 
 type OrdersOf = ReturnType<typeof useOrdersLink>
 
@@ -56,24 +60,6 @@ function tableOf(view: View, { points, warnings, figures: [total] }: Chart, orde
     ]),
   }
 }
-
-/** Lists what a reader must know in order not to misread the figures. */
-function caveatsOf(view: View, { answer: { meta, source }, warnings, period }: Chart & { period: Period }) {
-  const cohorts = view.metric.labels.includes('stage')
-  return [
-    ...warnings,
-    meta.partial && source !== 'facts' && 'Some partitions are recovering, so these numbers may be too low.',
-    meta.counted_since && `Counting started ${f.moment(Date.parse(meta.counted_since))}. Earlier values are missing.`,
-    overlaps(view.metric) &&
-      `This metric’s windows overlap, so figures cover only the last ${period.step.word} window.`,
-    cohorts && !view.where.some(([label]) => label === 'stage') && 'An order counts once for each stage it reached.',
-    (cohorts || view.metric.name === 'conversion') && 'Recent orders may still reach later stages.',
-    isUnsettled(view) && 'Recent orders can still be refunded or disputed, so this figure may rise.',
-  ].filter(Boolean)
-}
-
-const eventsWord = (metric: string) =>
-  /^(item|margin)/.test(metric) ? 'items' : /revenue|refund|dispute/.test(metric) ? 'payments' : 'orders'
 
 interface TotalProps {
   view: View
@@ -127,7 +113,7 @@ function Total({ view, chart, ordersOf }: TotalProps) {
 
 interface Props {
   id: string
-  title: ComponentChildren
+  title: string
   /** By default, the period. */
   what?: string
   view: View
@@ -135,6 +121,8 @@ interface Props {
   span?: number
   controls?: ComponentChildren
   footer?: ComponentChildren
+  /** Marks of the caller's own. */
+  marks?: { time: string; text: string }[]
   /** Caveats of the caller's own. */
   note?: string | string[]
   /** The caller shows the total and its comparison, and `note` has the answer's warnings. */
@@ -151,6 +139,8 @@ interface Props {
 export function MetricChart({
   view,
   catalogue,
+  controls,
+  marks: own = [],
   note,
   bare,
   onPick,
@@ -161,7 +151,15 @@ export function MetricChart({
   ...panel
 }: Props) {
   const loaded = useLoaded({ ...view, by: [] }, catalogue, loadChart)
-  const marks = useLive('/v1/marks').data?.marks
+  const marks = [...(useLive('/v1/marks').data?.marks ?? []), ...own]
+  const mayHaveGoal = /count|sum/.test(view.metric.kind) && !overlaps(view.metric)
+  const goals = useLive(mayHaveGoal ? '/v1/goals' : null, { minor: true })
+  const keyOf = (metric: string, where: string[]) => [metric, ...new Set([...where].sort())].join()
+  const goal: api.Goal | undefined = goals.data?.goals.find(
+    (g: api.Goal) => keyOf(g.metric, g.where) === keyOf(view.metric.name, whereParam(view.where)),
+  )
+  const [dialog, setDialog] = useState('')
+  const close = () => setDialog('')
   const chart = loaded.data
   const period = periodOf(view, watermarkOf(catalogue, view))
   const when = period && `${spanWord(period)}, ${period.step.tz === 'UTC' ? 'UTC' : f.zoneWord()}`
@@ -176,6 +174,7 @@ export function MetricChart({
         {beside?.(chart)}
         {span === 12 && <Peak view={view} chart={chart} ordersOf={ordersOf} />}
       </p>
+      {goal && <Progress goal={goal} view={view} catalogue={catalogue} />}
       {above?.(chart)}
       {!chart.figures[0].count && <p class="muted sm">No events in this range.</p>}
       {hasHistory && (
@@ -187,17 +186,35 @@ export function MetricChart({
           additive={!isAverage(view) && !overlaps(view.metric)}
           filled={!isAverage(view) && !chart.points.some(p => p.normal)}
           previous={comparisonWord(view)}
-          marks={marks?.length ? marks : undefined}
+          marks={marks.filter(m => Date.parse(m.time) >= chart.period.from && Date.parse(m.time) < chart.period.to)}
           onPick={onPick}
         />
       )}
       {children?.(chart)}
     </>
   )
-  return (
+  const tool = (icon: string, word: string) => (
+    <button
+      class="btn ghost s sq"
+      aria-haspopup="dialog"
+      aria-label={`${word}: ${panel.title}`}
+      title={word}
+      onClick={() => setDialog(icon)}
+    >
+      <Icon name={icon} size="14" />
+    </button>
+  )
+  const tools = hasRole('analyst') && period && (
+    <>
+      {tool('flag', 'Add or remove marks')}
+      {mayHaveGoal && tool('goal', 'Set a monthly goal')}
+    </>
+  )
+  const frame = (
     <Panel
       what={when}
       {...panel}
+      controls={[tools, controls]}
       span={span}
       strip={strip}
       of={[{ ready: !!chart }]}
@@ -213,5 +230,12 @@ export function MetricChart({
         </State>
       )}
     </Panel>
+  )
+  return (
+    <>
+      {frame}
+      {dialog === 'flag' && period && <MarksDialog period={period} onClose={close} />}
+      {dialog === 'goal' && <GoalDialog goal={goal} view={view} onSaved={goals.show} onClose={close} />}
+    </>
   )
 }

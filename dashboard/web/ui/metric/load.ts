@@ -219,7 +219,9 @@ export async function loadFigures(
   const index = (a?: api.Answer) => new Map(a?.series.filter(s => !isRest(s)).map(s => [keyOf(s), s]))
   // A row that is missing from a list that was cut is unknown, not 0.
   const [isCut, wasCut] = [answer, before].map(a => !!a?.series.some(isRest))
-  const compared = earlier && !before.meta.counted_since
+  // If only one period lacks a currency's rate, the two don't cover the same orders.
+  const isUneven = shop.value.rates && String(answer.converted?.missing) !== String(before?.converted?.missing)
+  const compared = earlier && !before.meta.counted_since && !isUneven
   const [now, past, edges] = [index(answer), index(compared ? before : undefined), ends.map(index)]
   const nothing = isAverage(view) ? null : 0
   const keys = by.length ? [...new Set([...now.keys(), ...(isCut ? [] : past.keys())])] : ['[]']

@@ -1,6 +1,6 @@
 // Links from a metric's figures to the orders behind them.
 import type * as api from 'weir/api'
-import { useAsk } from '../../api.js'
+import { useLive } from '../../api.js'
 import { ordersLink } from '../../links.js'
 import { shop } from '../../shop.js'
 import { overlaps } from './period.js'
@@ -18,7 +18,8 @@ function countsOrders(definitions: api.Definition[], name: string): boolean {
 
 /** Returns a function that gives the address of a figure's orders, or '' if they can't be listed. */
 export function useOrdersLink({ metric }: View) {
-  const definitions: api.Definition[] = useAsk(metric.table ? null : '/v1/metric-definitions').data?.metrics ?? []
+  const definitions: api.Definition[] =
+    useLive(metric.table ? null : '/v1/metric-definitions', { minor: true }).data?.metrics ?? []
   const possible = metric.table || (!overlaps(metric) && countsOrders(definitions, metric.name))
   // Without rates, an amount covers only the base currency.
   const covered = metric.unit === 'money' && !shop.value.rates ? { currency: shop.value.base_currency } : {}

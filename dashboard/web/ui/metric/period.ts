@@ -159,7 +159,7 @@ export function shiftOf(compare: string, { from, to, step, bounds, months, days 
   if (compare === 'week') return byDays(7)
   if (days && compare !== 'year') return byDays(days)
   const back = compare === 'year' ? 12 : (months ?? (step.name === 'month' ? bounds.length - 1 : 0))
-  if (back) return t => earlier({ months: back, window: '1d', tz: step.tz !== 'UTC' }, t)
+  if (back) return t => earlier({ months: back, tz: step.tz !== 'UTC' }, t)
   const wholeDays = (to + f.offset(to) - from - f.offset(from)) / DAY
   return Number.isInteger(wholeDays) ? byDays(wholeDays) : t => t - (to - from)
 }

@@ -173,6 +173,15 @@ export const shownFilters = (where: Filter[]) =>
 /** Writes filters as values of the parameter `where`. */
 export const whereParam = (where: Filter[]): string[] => where.map(filter => written([filter]))
 
+/** Returns what a board's panel keeps of a view. It has the board's range and comparison. */
+export const pinOf = ({ metric, where, quantile, worse }: View) =>
+  ({
+    metric: metric.name,
+    where: whereParam(where),
+    ...(metric.kind === 'quantiles' && { quantile }),
+    ...(worse !== worseOf(metric, where) && { worse }),
+  }) as Pick<api.BoardPanel, 'metric' | 'where' | 'quantile' | 'worse'>
+
 /** Groups filters by label. */
 export const byLabel = (where: Filter[]): Record<string, string[]> =>
   Object.fromEntries(where.map(([label]) => [label, where.filter(w => w[0] === label).map(w => w[1])]))

@@ -1,0 +1,185 @@
+// Boards are arranged by pointer and by keys, by two people at once, and on the wall. Charts take marks and goals.
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { accessible, agrees, close, fits, mock, open, openIn, shows, text, tile } from './browser.mjs'
+
+// The shop's first day is complete, so these hours don't change.
+const HOURS = 'from=2026-03-02T18:00:00Z&to=2026-03-03T00:00:00Z'
+const TITLES = `[...document.querySelectorAll('.board-cell :is(h2, .cover)')].map(e => e.textContent).join()`
+const NOTICE = text('.toast span')
+const euros = minor => '€' + (minor / 100).toLocaleString('en-GB', { minimumFractionDigits: 2 })
+
+export function boards(at) {
+  const send = (method, path, body, type = 'application/json') =>
+    at().shop.ask(path + '?author=ana', { method, body, headers: { 'Content-Type': type } })
+  const sum = async (name, more) =>
+    (await at().shop.get(`/v1/metrics/${name}?source=facts&window=all&convert=true&${more}`)).series[0].points[0].value
+  async function addPanel(page, choice) {
+    await page.click('#add-panel')
+    await page.selectOption('[aria-label="Figure or list"]', { label: choice })
+    await page.click('dialog .pri')
+    await shows(page, 'the notice', NOTICE, new RegExp('^Added “' + choice))
+  }
+
+  test('a board is made from other pages, arranged, filtered, put on the wall and deleted', async () => {
+    const { browser, shop } = at(), page = await open(browser, `${shop.url}/explore/net_sales?${HOURS}`, { author: 'ana' })
+    const saved = async () => (await shop.get('/v1/boards')).boards[1]
+    await page.click('.head :text("Add to board")')
+    await page.selectOption('dialog [aria-label=Board]', '')
+    await page.fill('dialog input[required]', 'Trade')
+    await page.click('dialog :text-is("Number")')
+    assert.deepEqual(await accessible(page, 'the dialog'), [])
+    await page.click('dialog .pri')
+    await shows(page, 'the notice', NOTICE, 'Added “Net sales” to Trade')
+    const { id } = await saved(), url = `${shop.url}/overview/${id}?${HOURS}`
+
+    await page.goto(`${shop.url}/reports/products?${HOURS}`)
+    await page.click('[aria-label="Add to board: Best sellers"]')
+    await page.selectOption('dialog [aria-label=Board]', id)
+    await page.click('dialog .pri')
+    await page.click('.toast :text("Show")')
+    await shows(page, 'the board', TITLES, 'Net sales,Best sellers')
+    await page.goto(url)
+    await shows(page, 'the number', tile('Net sales'), euros(await sum('net_sales', HOURS)))
+    await page.waitForSelector('.board .metric-rows')
+    await addPanel(page, 'Newest orders')
+    await addPanel(page, 'Open cases')
+    await shows(page, 'the orders', text('.board a[href^="/orders?from"]'),
+      (await shop.get('/v1/orders?' + HOURS)).total + ' orders')
+    await page.waitForSelector('.board .item')
+
+    await page.click('text=Edit board')
+    await page.focus('[aria-label="Move: Net sales"]')
+    await page.keyboard.press('ArrowRight')
+    await shows(page, 'a move by keys', NOTICE, 'Moved “Net sales” to place 2 of 4')
+    await page.keyboard.press('ArrowRight')
+    await shows(page, 'a second one, with the focus kept', NOTICE, 'Moved “Net sales” to place 3 of 4')
+    await page.dragAndDrop('[aria-label="Move: Net sales"]', '.board-cell:first-child', { targetPosition: { x: 20, y: 90 } })
+    await shows(page, 'a move by dragging', NOTICE, 'Moved “Net sales” to place 1 of 4')
+    const corner = await page.locator('[aria-label="Resize: Net sales"]').boundingBox()
+    await page.mouse.move(corner.x + 8, corner.y + 8)
+    await page.mouse.down()
+    await page.mouse.move(corner.x + 180, corner.y + 86)
+    await page.mouse.up()
+    await shows(page, 'a size by dragging', NOTICE, /4 of 12 columns wide and 3 rows high$/)
+    await page.press('[aria-label="Resize: Net sales"]', 'ArrowRight')
+    await shows(page, 'a size by keys', NOTICE, /5 of 12 columns wide/)
+    const before = await saved()
+    await page.click('[aria-label="Remove: Best sellers"]')
+    await shows(page, 'a removal', TITLES, 'Net sales,Newest orders,Open cases')
+    await shows(page, 'its notice', NOTICE, 'Removed “Best sellers”')
+    await page.keyboard.press('u')
+    await shows(page, 'its undo', NOTICE, 'Undone')
+    assert.deepEqual(await saved(), before)
+    assert.deepEqual(await accessible(page, 'arranging'), [])
+
+    // Somebody else renames the panel while its dialog is open here.
+    const rename = title => saved().then(({ panels: [first, ...others] }) =>
+      send('PUT', '/v1/boards/' + id, JSON.stringify({ title: 'Trade', panels: [{ ...first, title }, ...others] })))
+    await page.click('[aria-label="Change: Net sales"]')
+    await page.click('dialog :text-is("Table")')
+    await page.selectOption('[aria-label="Split by"]', 'country')
+    await rename('Theirs')
+    await page.click('dialog .pri')
+    await shows(page, 'both changes', text('.board-cell:has(.board-rows li) h2'), 'Theirs')
+    await page.click('[aria-label="Change: Theirs"]')
+    await page.fill('dialog [name=title]', 'Mine')
+    await rename('Countries')
+    await page.click('dialog .pri')
+    await shows(page, 'a conflict', text('dialog [role=alert]'), /^Somebody else has just changed this/)
+    await page.keyboard.press('Escape')
+    await page.setViewportSize({ width: 360, height: 780 })
+    await fits(page, 'arranging on a phone')
+    await page.click('text=Done')
+
+    await page.click('.board-rows li:first-child button')
+    const where = await shows(page, 'the filter', `new URLSearchParams(location.search).get('where')`, /^country:\w\w$/)
+    await shows(page, 'the filtered orders', text('.board header a[href*=facts]'),
+      (await shop.get(`/v1/orders?${HOURS}&where=${where}`)).total + ' orders')
+    await shows(page, 'what can’t be filtered', text('.board-cell:has(.item) .strip'), /^Not filtered by Country/)
+
+    const wall = await openIn(page.context())
+    await wall.setViewportSize({ width: 1920, height: 1080 })
+    const json = { status: 403, detail: 'this needs the role analyst' }
+    await mock(wall, '**/v1/cases?limit=25*', route => route.fulfill({ status: 403, json }))
+    wall.serverAway = true
+    await wall.goto(url + '&wall=1')
+    await shows(wall, 'a panel that the role may not see', text('.board .state b'), 'Your role can’t view this')
+    await shows(wall, 'that the board fills the screen', `document.documentElement.scrollHeight <= innerHeight &&
+      document.querySelector('.board').getBoundingClientRect().bottom > 0.95 * innerHeight`, true)
+    assert.deepEqual(await accessible(wall, 'the wall'), [])
+
+    await page.click('text=Edit board')
+    await page.click('text=Rename or delete')
+    await page.click('text=Delete board')
+    await shows(wall, 'the wall of a deleted board', text('.state b'), 'This board doesn’t exist')
+    await page.click('.toast button:has-text("Undo")')
+    await shows(wall, 'the restored board', TITLES, 'Countries,Best sellers,Newest orders,Open cases')
+    await close(wall)
+    await close(page)
+    await send('DELETE', '/v1/boards/' + id)
+  })
+
+  test('team panels are on Overview, follow its range, and can be removed and restored', async () => {
+    const { browser, shop } = at(), title = 'Cards: "<b>" #1', put = (path, yaml) => send('PUT', path, yaml, 'application/yaml')
+    await put('/v1/panels/cards', `title: '${title}'\nmetric: payments_failed\nwhere: ["method:card"]\nby: [country]\n`)
+    await put('/v1/metric-definitions/brief', 'on: order.created\nvalue: count\n')
+    await put('/v1/panels/brief', 'title: Brief\nmetric: brief\n')
+    await send('DELETE', '/v1/metric-definitions/brief')
+    const page = await open(browser, `${shop.url}/overview?${HOURS}&compare=previous`, { author: 'ana' })
+    const cards = '[data-panel="team:cards"] '
+    const { series } = await shop.get(`/v1/metrics/payments_failed?window=all&${HOURS}&where=method:card`)
+    await shows(page, 'the panel’s total', text(cards + '.metric-total > b'), String(series[0].points[0].count))
+    await shows(page, 'the panel without a metric', text('[data-panel="team:brief"] .state b'), 'Figure unavailable')
+    await page.waitForSelector(cards + '.metric-rows')
+    assert.equal(await page.getAttribute(cards + '[title="Save as CSV"]', 'aria-label'), `Save ${title} as CSV`)
+    const change = await shows(page, 'the change of Sales', text('.tile .delta'), /\d%/)
+    await shows(page, 'the same change on its chart', text('[data-panel=revenue] .delta'), change)
+    assert.deepEqual(await accessible(page, 'team panels'), [])
+
+    await page.click('text=Edit board')
+    await page.click('[aria-label="Remove: Brief"]')
+    await shows(page, 'the notice', NOTICE, 'Removed “Brief”')
+    const { panels } = await shop.get('/v1/panels')
+    assert.deepEqual(panels.map(p => p.id), ['cards'])
+    await page.click(cards + '[title=Remove]')
+    await shows(page, 'the notice', NOTICE, `Removed “${title}”`)
+    assert.deepEqual((await shop.get('/v1/panels')).panels, [])
+    await page.click('.toast button:has-text("Undo")')
+    await shows(page, 'the undo', NOTICE, 'Undone')
+    assert.deepEqual((await shop.get('/v1/panels')).panels, panels)
+    await close(page)
+    await send('DELETE', '/v1/panels/cards')
+    await send('DELETE', '/v1/boards/overview')
+  })
+
+  test('a mark and a monthly goal are set on a chart, and show on other pages', async () => {
+    const { browser, shop } = at(), page = await open(browser, `${shop.url}/overview?${HOURS}`, { author: 'ana' })
+    const tool = async word => {
+      await page.hover('[data-panel=revenue]')
+      await page.click(`[aria-label="${word}: Sales"]`)
+    }
+    await tool('Add or remove marks')
+    await page.fill('dialog [name=text]', 'Newsletter')
+    await page.fill('dialog [type=datetime-local]', '2026-03-02T20:00')
+    await page.click('dialog .pri')
+    await shows(page, 'the mark', text('[data-panel=orders] text.t'), 'Newsletter')
+    await tool('Set a monthly goal')
+    await page.fill('dialog input', '9000000')
+    await page.click('dialog .pri')
+    await page.waitForSelector('[data-panel=revenue] .metric-goal-bar')
+
+    await page.goto(`${shop.url}/reports?${HOURS}`)
+    await shows(page, 'the mark in a report', text('.band-chart text.t'), 'Newsletter')
+    await agrees(page, 'the month’s progress', text('.metric-goal b'),
+      async () => '€' + Math.round(await sum('total_sales', 'from=2026-03-01&to=2026-04-01') / 100).toLocaleString('en-GB'))
+    await shows(page, 'its pace', text('.metric-goal'), /^March goal .* of €9,000,000 \(0%\)(Below pace|Not reached)/)
+    await page.click('[title="Set a monthly goal"]')
+    await page.click('text=Remove goal')
+    await page.waitForSelector('.metric-goal', { state: 'detached' })
+    await page.click('[title="Add or remove marks"]')
+    await page.click('[aria-label="Remove Newsletter"]')
+    await page.waitForSelector('.mark-d', { state: 'detached' })
+    await close(page)
+  })
+}

@@ -1,0 +1,65 @@
+// The dialog that creates, renames and deletes a board.
+import { useState } from 'preact/hooks'
+import type * as api from 'weir/api'
+import { h } from '../../html.js'
+import { Dialog } from '../../parts.js'
+import { OVERVIEW, change, changeAndTell, editing, idOf, merged, newSuffix } from '../../ui/metric/boards.js'
+import type { Edit } from '../../ui/metric/boards.js'
+import { Form } from '../../ui/metric/form.js'
+
+interface Props {
+  /** Without it, the dialog creates one. */
+  board?: api.Board
+  open: (id: string) => void
+  onClose: () => void
+}
+
+export function BoardDialog({ board, open, onClose }: Props) {
+  const [seen] = useState({ title: board?.title ?? '' })
+  const [title, setTitle] = useState(seen.title)
+  const [suffix] = useState(newSuffix) // so that a retry can't create a second board
+  async function save() {
+    const id = board?.id ?? idOf(title, suffix)
+    const rename = editing(now => merged({ title: now.title }, seen, { title }))
+    if (!(await change(id, board ? rename : () => ({ title, panels: [] })))) return
+    onClose()
+    if (!board) open(id)
+  }
+  function remove({ id, title }: api.Board) {
+    let deleted: api.Board | undefined // as it was saved last, with anybody's changes
+    const erase: Edit = now => {
+      deleted = now
+      return null
+    }
+    // Overview's panels may include team panels that were added after it was reset.
+    const restore: Edit = now => {
+      const added = now?.panels.filter(p => p.id.startsWith('team:') && !deleted!.panels.some(d => d.id === p.id))
+      return { title: deleted!.title, panels: [...deleted!.panels, ...(added ?? [])] }
+    }
+    onClose()
+    open(OVERVIEW)
+    changeAndTell(id, erase, `${id === OVERVIEW ? 'Reset' : 'Deleted'} “${title}”`, restore)
+  }
+  const removal = board && (
+    <button type="button" class="btn" onClick={() => remove(board)}>
+      {board.id === OVERVIEW ? 'Reset to default' : 'Delete board'}
+    </button>
+  )
+  return (
+    <Dialog title={board ? 'Rename or delete' : 'New board'} onClose={onClose}>
+      <Form verb={board ? 'Rename' : 'Create board'} onSave={save} beside={removal}>
+        <label>
+          Name
+          <input
+            class="field"
+            autofocus
+            required
+            maxLength={80}
+            value={title}
+            onInput={e => setTitle(e.currentTarget.value)}
+          />
+        </label>
+      </Form>
+    </Dialog>
+  )
+}

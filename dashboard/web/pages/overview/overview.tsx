@@ -1,0 +1,213 @@
+// The boards. Overview is the first of them, and any can be the wall screen.
+import { useEffect, useLayoutEffect, useState } from 'preact/hooks'
+import { useAsk } from '../../api.js'
+import { at } from '../../base.js'
+import * as f from '../../format.js'
+import { Fragment, h } from '../../html.js'
+import { Icon } from '../../icons.js'
+import { tell, undoLast, useKeys } from '../../notice.js'
+import { Asked, State, copy } from '../../parts.js'
+import { go, route } from '../../router.js'
+import { ruleChange } from '../../say.js'
+import { hasRole } from '../../session.js'
+import { filters } from '../../store.js'
+import { Unchecked } from '../../ui/caveats.js'
+import { useHealth } from '../../ui/health.js'
+import { lazy } from '../../ui/lazy.js'
+import { PanelDialog } from '../../ui/metric/addtoboard.js'
+import { OVERVIEW, pathOf, useBoards } from '../../ui/metric/boards.js'
+import { spanWord } from '../../ui/metric/words.js'
+import { Controls, addressWith, change } from '../../ui/metric/controls.js'
+import { iso, pageParams, useCatalogue, watermarkOf } from '../../ui/metric/load.js'
+import { periodOf } from '../../ui/metric/period.js'
+import { boardFigure } from '../../ui/metric/pin.js'
+import { comparisonWord, filterWord, viewIn, whereParam } from '../../ui/metric/view.js'
+import type { Filter } from '../../ui/metric/view.js'
+import { NoOrders, hasOrders } from '../../ui/noorders.js'
+import { Staleness, Wall, WallButton, isWall } from '../../ui/wall.js'
+import { Cell } from './cell.js'
+import type { Reports } from './cell.js'
+
+const BoardDialog = lazy(() => import('./manage.js').then(m => m.BoardDialog))
+
+/** Returns the changes of the rules as marks. Revision 0 is the starting point, not a change. */
+function useRuleChanges() {
+  const revision = useHealth().status?.rules?.revision ?? 0
+  const asked = useAsk(revision > 0 ? '/v1/rulebook/revisions' : null, { version: revision })
+  const revisions: { at: string; revision: number }[] = asked.data?.revisions ?? []
+  return revisions.map(r => ({ time: r.at, text: r.at && r.revision > 0 ? ruleChange(r) : '' })).filter(m => m.text)
+}
+
+export function Boards({ id, reports }: { id?: string; reports: Reports }) {
+  const catalogue = useCatalogue()
+  const { asked, boards } = useBoards()
+  const marks = useRuleChanges()
+  const [wantsToArrange, setArranging] = useState(false)
+  const [dialog, setDialog] = useState<'' | 'panel' | 'new' | 'rename'>('')
+  const close = () => setDialog('')
+  const board = boards.find(b => b.id === (id || OVERVIEW))
+  const title = board?.title ?? 'Overview'
+  useKeys({ u: undoLast })
+  useEffect(() => {
+    document.title = title + ' · weir'
+    if (location.hash) document.querySelector(`[data-panel="${CSS.escape(location.hash.slice(3))}"]`)?.scrollIntoView()
+  }, [title, board?.id])
+  // Earlier versions had the currency in a parameter of its own.
+  const currency = route.value.params.get('currency')
+  useLayoutEffect(() => {
+    if (currency)
+      go(addressWith({ currency: '', where: whereParam([...filters.value, ['currency', currency]] as Filter[]) }), true)
+  }, [currency])
+
+  const isFilled = hasOrders() && catalogue.metrics.length > 0
+  const view = isFilled && !currency ? viewIn(boardFigure(catalogue), pageParams()) : null
+  const period = view && periodOf(view, watermarkOf(catalogue, view))
+  const when =
+    period && `${spanWord(period)} ${period.step.tz === 'UTC' && f.zone() !== 'UTC' ? 'in UTC days' : f.zoneWord()}`
+  const mayEdit = hasRole('analyst') && isFilled && !isWall() && !!board
+  const isArranging = mayEdit && wantsToArrange
+  const add = mayEdit && (
+    <button class="btn s pri" id="add-panel" aria-haspopup="dialog" onClick={() => setDialog('panel')}>
+      <Icon name="plus" size="12" />
+      Add panel
+    </button>
+  )
+  const content = (
+    <Asked of={asked} height={300}>
+      {!board ? (
+        <Nothing
+          title="This board doesn’t exist"
+          action={
+            <a class="btn" href="/overview">
+              Go to Overview
+            </a>
+          }
+        >
+          It may have been deleted.
+        </Nothing>
+      ) : !isFilled ? (
+        <section class="panel pad">
+          <NoOrders />
+        </section>
+      ) : !board.panels.length ? (
+        <Nothing title="This board is empty">Choose Add panel, or Add to board beside any figure or list.</Nothing>
+      ) : (
+        view && (
+          <div class={isArranging ? 'board arranging' : 'board'} key={board.id}>
+            {board.panels.map(panel => (
+              <Cell key={panel.id} {...{ panel, board, isArranging }} scope={{ view, catalogue, marks, reports }} />
+            ))}
+          </div>
+        )
+      )}
+    </Asked>
+  )
+  const unchecked = period && <Unchecked from={f.startOfDay(period.from)} to={f.startOfDay(period.to - 1, 1)} />
+
+  if (isWall()) {
+    const against = view && view.compare !== 'none' && 'compared with: ' + comparisonWord(view).toLowerCase()
+    return (
+      <Wall title={title}>
+        <h1 class="sr">{title}</h1>
+        <p class="board-scope muted">
+          {[when, ...(view?.where.map(filterWord) ?? []), against].filter(Boolean).join(' · ')}
+        </p>
+        {unchecked}
+        {content}
+      </Wall>
+    )
+  }
+  async function copyLink() {
+    // A calendar period keeps its name, so that it is still compared with the same part of the one before.
+    const times = {
+      ...(!period!.months && !period!.days && { range: '' }),
+      from: iso(period!.from),
+      to: iso(period!.to),
+    }
+    const link = location.origin + at(addressWith(times))
+    if (await copy(link)) tell('Link copied')
+    else prompt('Couldn’t use the clipboard. Copy it from here:', link)
+  }
+  return (
+    <main class="main" id="main" tabIndex={-1}>
+      <div class="head wrap">
+        <h1 class="ell">{title}</h1>
+        <p>{when}</p>
+        {view?.from && (
+          <button class="btn s" onClick={() => change({ from: '', to: '', step: '' })}>
+            <Icon name="zoom" size="12" />
+            Zoom out
+          </button>
+        )}
+        <span class="sp" />
+        {period && !isArranging && (
+          <>
+            <WallButton />
+            <button class="btn s ghost hide-s" onClick={copyLink}>
+              <Icon name="link" size="12" />
+              Copy link
+            </button>
+          </>
+        )}
+        {isArranging && (
+          <button class="btn s" aria-haspopup="dialog" onClick={() => setDialog('rename')}>
+            Rename or delete
+          </button>
+        )}
+        {mayEdit && (
+          <button class="btn s" key="arrange" onClick={() => setArranging(!isArranging)}>
+            <Icon name={isArranging ? 'check' : 'draft'} size="12" />
+            {isArranging ? 'Done' : 'Edit board'}
+          </button>
+        )}
+        {add}
+      </div>
+      <div class="board-bar">
+        {view && board && <Controls view={view} period={period} catalogue={catalogue} />}
+        {(boards.length > 1 || mayEdit) && (
+          <nav class="chips wrap" aria-label="Boards">
+            {boards.map(b => (
+              <a
+                key={b.id}
+                class={b === board ? 'chip on' : 'chip'}
+                href={addressWith({ table: '' }, pathOf(b.id))}
+                aria-current={b === board ? 'page' : undefined}
+              >
+                <bdi class="ell">{b.title}</bdi>
+              </a>
+            ))}
+            {mayEdit && (
+              <button class="chip add" aria-haspopup="dialog" onClick={() => setDialog('new')}>
+                <Icon name="plus" size="12" />
+                New board
+              </button>
+            )}
+          </nav>
+        )}
+      </div>
+      {isArranging && (
+        <p class="board-help muted sm" id="board-help">
+          Drag a panel by its handle to move it, or by its corner to size it. The arrow keys work on both. Changes are
+          saved at once, for everyone.
+        </p>
+      )}
+      <Staleness />
+      {unchecked}
+      {content}
+      {dialog === 'panel' && board && <PanelDialog board={board.id} tables={reports.pins} onClose={close} />}
+      {(dialog === 'new' || dialog === 'rename') && (
+        <BoardDialog
+          board={dialog === 'rename' ? board : undefined}
+          open={id => go(addressWith({ table: '' }, pathOf(id)), false)}
+          onClose={close}
+        />
+      )}
+    </main>
+  )
+}
+
+const Nothing = (props: { title: string; action?: unknown; children: string }) => (
+  <section class="panel pad board-nothing">
+    <State icon="inbox" height={240} {...props} />
+  </section>
+)

@@ -1,0 +1,88 @@
+// A figure by one or two fields. A click on a row filters the board, and a second click ends that.
+import type { RefObject } from 'preact'
+import { h } from '../../html.js'
+import { Asked, Panel, State, useStill } from '../../parts.js'
+import { coverageNote, isAboutImport } from '../../shop.js'
+import { addFilter, dropFilter, hasFilter } from '../../store.js'
+import { isAboutUnpaid, titleOf } from '../../ui/figures.js'
+import { Change } from '../../ui/metric/change.js'
+import { eventsWord } from '../../ui/metric/words.js'
+import { loadFigures, useLoaded } from '../../ui/metric/load.js'
+import { useOrdersLink } from '../../ui/metric/orders.js'
+import { rank } from '../../ui/metric/ranking.js'
+import type { Row } from '../../ui/metric/ranking.js'
+import { comparisonWord, formatOf, hasNormal, inFile, isAverage } from '../../ui/metric/view.js'
+import type { Filter } from '../../ui/metric/view.js'
+import { nameOf } from '../../ui/names.js'
+import { Behind, Warnings } from '../../ui/notes.js'
+import { Bar } from '../../ui/sortable.js'
+import type { FigureProps } from './props.js'
+
+const MAX_SHOWN = 50
+
+export function Rows({ frame, view: asked, catalogue, note }: FigureProps) {
+  const view = asked.compare === 'normal' && !hasNormal(asked, asked.by) ? { ...asked, compare: 'week' } : asked
+  const { by, metric } = view
+  const loaded = useLoaded(view, catalogue, (...of) => loadFigures(...of, by))
+  const ordersOf = useOrdersLink(view)
+  const { data } = loaded
+  const isComparable = metric.unit !== 'money' || !by.includes('currency')
+  const all = rank(view, data?.figures ?? [], null).filter(r => r.count || r.base)
+  // The highest averages are those of few events, so averages are sorted by their events.
+  const size = (r: Row) => (isAverage(view) || !isComparable ? r.count : (r.value ?? 0))
+  all.sort((a, b) => size(b) - size(a))
+  const most = isComparable ? all.reduce((most, r) => Math.max(most, r.value ?? 0), 0) : 0
+  const slice = (r: Row) => by.map((field): Filter => [field, r.labels[field]])
+  const keyOf = (r: Row) => JSON.stringify(slice(r))
+  const wordOf = (r: Row) =>
+    by.map(field => (field === 'product_id' && r.name) || nameOf(field, r.labels[field])).join(' · ')
+  const scope = JSON.stringify([metric.name, by, view.where, view.range, view.from])
+  const [box, rows] = useStill(all, keyOf, MAX_SHOWN, scope) as [RefObject<HTMLUListElement>, Row[]]
+  const warnings = data?.warnings.filter(w => !isAboutImport(w) && !isAboutUnpaid(w)) ?? []
+  const coverage = coverageNote(data?.answer, eventsWord(metric.name))
+  const table = () => ({
+    name: [metric.name, 'by', ...by].join('-'),
+    warnings: data!.warnings,
+    head: [
+      ...by.map(titleOf),
+      ...(metric.unit === 'money' ? ['Currency'] : []),
+      ...[titleOf(metric.name), comparisonWord(view)].map(word => ({ word, r: true })),
+    ],
+    rows: all.map(r => [
+      ...by.map(field => r.labels[field]),
+      ...(metric.unit === 'money' ? [r.currency] : []),
+      ...[r.value, r.base].map(value => inFile(view, r.exponent, value)),
+    ]),
+  })
+  return (
+    <Panel {...frame} strip={<Warnings of={[note, coverage, ...warnings]} />} of={[{ ready: !!data }]} table={table}>
+      <Asked of={loaded}>
+        {!all.length && <State icon="inbox" title="None in this range" />}
+        <ul class="board-rows" ref={box}>
+          {rows.map(r => {
+            const isChosen = slice(r).every(([field, value]) => hasFilter(field, value))
+            const flip = () => slice(r).forEach(([field, value]) => (isChosen ? dropFilter : addFilter)(field, value))
+            const where = [...view.where.filter(([label]) => !by.includes(label)), ...slice(r)]
+            return (
+              <li key={keyOf(r)}>
+                <button
+                  aria-pressed={isChosen}
+                  title={(isChosen ? 'Remove filter ' : 'Filter by ') + wordOf(r)}
+                  onClick={flip}
+                >
+                  {most > 0 && <Bar share={(r.value ?? 0) / most} />}
+                  <bdi class="ell">{wordOf(r)}</bdi>
+                </button>
+                <b class="b">
+                  <Behind href={r.count > 0 && ordersOf(data!.period, where)}>{formatOf(metric, r)(r.value)}</Behind>
+                </b>
+                <Change view={view} row={r} />
+              </li>
+            )
+          })}
+        </ul>
+        {all.length > MAX_SHOWN && <p class="muted sm">Open it in Explore to see more rows.</p>}
+      </Asked>
+    </Panel>
+  )
+}
