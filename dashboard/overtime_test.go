@@ -93,7 +93,7 @@ func TestBrowserWalksChartsByKeys(t *testing.T) {
 	p.until("panels that wait", `String(document.querySelectorAll('.skeleton').length > 1)`, "true")
 	p.eval(`const held = window.held; window.held = null; held.forEach(f => f())`)
 	p.until("the focus where it was", `String(document.activeElement.matches('`+revenue+`'))`, "true")
-	p.press("Home")
+	p.press("ArrowLeft", "Home")
 	p.until("the hour's minutes", `/^Mar 11, 2025 11:00–11:01/.test(`+said+`)`, "true")
 	p.noErrors()
 }
