@@ -6,7 +6,8 @@ import * as f from '../format.js'
 import { Fragment, h } from '../html.js'
 import { Asked, Pill, Skeleton, State } from '../parts.js'
 import { to } from '../router.js'
-import { RISK, toned } from './risk.js'
+import { nameOf } from './names.js'
+import { RiskBadge, toned } from './risk.js'
 
 /** The tone, word and icon of each status. */
 export const ORDER_STATUS: Record<string, string[]> = {
@@ -78,14 +79,11 @@ export function useArrivals(keys?: string[]) {
   return (key: string) => (first.current?.includes(key) ? undefined : 'arrived')
 }
 
-/**
- * Shows an order's risk while that calls for action, and otherwise its progress. The status `held` doesn't mean that
- * the shop has put the order on hold, since holds may be off, or newer than the order.
- */
+/** Shows an order's risk while that calls for action, and otherwise its progress. */
 function FeedStatus({ of }: { of: api.ListedOrder }) {
   const isOver = ['dispatched', 'delivered', 'cancelled', 'deleted'].includes(of.state) || of.disputed
   if (of.risk_status === 'approved' || isOver || (of.refunded && !of.partly_refunded)) return <OrderStatus of={of} />
-  return <Pill of={of.risk_status === 'held' ? ['bad', 'Don’t ship', 'flag'] : RISK[of.risk_status]} />
+  return <RiskBadge of={of.risk_status} />
 }
 
 function timeOf({ created_at }: api.ListedOrder) {
@@ -115,7 +113,8 @@ export function OrderFeed({ limit = 8, search = '' }: { limit?: number; search?:
                   <a href={to('orders', o.id)}>
                     <span class="sm muted">{timeOf(o)}</span>
                     <span class="ell">
-                      <span class="sm muted">{o.country}</span> <span class="mono">{o.number || o.id}</span>
+                      <span class="mono">{o.number || o.id}</span>{' '}
+                      <span class="sm muted">{o.country && nameOf('country', o.country)}</span>
                     </span>
                     <FeedStatus of={o} />
                     <b class="b">{totalOf(o)}</b>
