@@ -1,20 +1,18 @@
 // The "Monitor this" dialog: a monitor as a short form, with its preview.
-import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
 import type * as api from 'weir/api'
-import { ask, useAsk } from '../api.js'
-import { zoneWord } from '../format.js'
-import { h } from '../html.js'
-import { Icon } from '../icons.js'
-import { tell, who } from '../notice.js'
-import { Dialog, sentenceOf } from '../parts.js'
-import type { Where } from '../links.js'
-import { figureOf } from '../range.js'
-import { metricOf } from '../store.js'
-import { AddFilter } from './metric/addfilter.js'
-import { fieldIn } from './metric/fields.js'
-import { fieldsOf, filterWord, viewIn, whereParam } from './metric/view.js'
-import type { Filter, Metric, View } from './metric/view.js'
+import { ask, useAsk } from '../../api.js'
+import { zoneWord } from '../../format.js'
+import { h } from '../../html.js'
+import { tell, who } from '../../notice.js'
+import { Dialog, sentenceOf } from '../../parts.js'
+import type { Where } from '../../links.js'
+import { figureOf } from '../../range.js'
+import { metricOf } from '../../store.js'
+import { fieldIn } from './fields.js'
+import { Filters } from './filters.js'
+import { viewIn, whereParam } from './view.js'
+import type { Filter, Metric, View } from './view.js'
 import {
   CONDITIONS,
   NoReceiver,
@@ -24,9 +22,9 @@ import {
   spanWord,
   subjectOf,
   usePreview,
-} from './monitor.js'
-import type { Monitor } from './monitor.js'
-import { shop } from '../shop.js'
+} from '../monitor.js'
+import type { Monitor } from '../monitor.js'
+import { shop } from '../../shop.js'
 
 export interface Watched {
   metric: string
@@ -55,36 +53,16 @@ export function AlertDialog({ metric, where = {}, quantile, onClose }: Watched &
   const [filters, setFilters] = useState(() =>
     Object.entries(where).flatMap(([label, values]) => [values ?? []].flat().map((v): Filter => [label, v])),
   )
-  const [asking, setAsking] = useState(false)
   const view = { ...viewIn(describe(metric), new URLSearchParams()), where: filters }
-  const without = (one: Filter) => filters.filter(other => other.join() !== one.join())
+  // The filters stay outside the form, because their dialog has a form of its own.
   return (
     <Dialog title="Monitor this" onClose={onClose} wide>
-      <Form view={view} quantile={quantile} onClose={onClose}>
+      <div class="col form">
         <div class="chips wrap" role="group" aria-label="Filters">
-          {filters.map(one => (
-            <span class="chip on" key={one.join(':')}>
-              <bdi class="ell">{filterWord(one)}</bdi>
-              <button
-                type="button"
-                aria-label={'Remove filter ' + filterWord(one)}
-                onClick={() => setFilters(without(one))}
-              >
-                <Icon name="x" size="12" />
-              </button>
-            </span>
-          ))}
-          {fieldsOf(view.metric).length > 0 && (
-            <button type="button" class="chip add" aria-haspopup="dialog" onClick={() => setAsking(true)}>
-              <Icon name="plus" size="12" />
-              Filter
-            </button>
-          )}
+          <Filters metric={view.metric} where={filters} onChange={setFilters} />
         </div>
-      </Form>
-      {asking && (
-        <AddFilter view={view} onAdd={one => setFilters([...without(one), one])} onClose={() => setAsking(false)} />
-      )}
+        <Form view={view} quantile={quantile} onClose={onClose} />
+      </div>
     </Dialog>
   )
 }
@@ -119,11 +97,9 @@ interface FormProps {
   view: View
   quantile?: number
   onClose: () => void
-  /** The filters. */
-  children: ComponentChildren
 }
 
-function Form({ view: { metric: info, where, worse }, quantile, onClose, children }: FormProps) {
+function Form({ view: { metric: info, where, worse }, quantile, onClose }: FormProps) {
   const book = useAsk('/v1/monitors')
   const metric = info.name
   const { stock, normal } = figureOf(metric) ?? { normal: true }
@@ -208,7 +184,6 @@ function Form({ view: { metric: info, where, worse }, quantile, onClose, childre
           ))}
         </select>
       </div>
-      {children}
       <div class="monitor-sentence">
         <span>Quiet hours (optional)</span>
         <TimeOfDay label="Quiet from" value={quietFrom} required={!!quietTo} onInput={setQuietFrom} />

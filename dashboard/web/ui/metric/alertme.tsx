@@ -1,10 +1,10 @@
 // The "Monitor this" button. Its dialog's code loads on the first click.
 import { useState } from 'preact/hooks'
-import { Fragment, h } from '../html.js'
-import { Icon } from '../icons.js'
-import { tell } from '../notice.js'
+import { Fragment, h } from '../../html.js'
+import { Icon } from '../../icons.js'
+import { tell } from '../../notice.js'
 import type { AlertDialog, Watched } from './alertdialog.js'
-import { hasRole } from '../session.js'
+import { hasRole } from '../../session.js'
 
 /** Renders a button that creates a monitor. */
 export function AlertMe(watched: Watched) {
