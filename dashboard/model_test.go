@@ -68,7 +68,7 @@ func TestPageCalculationsAndFormatting(t *testing.T) {
 		{"dollars are told apart", `['USD', 'CAD', 'AUD'].map(c => f.moneyText(500, c))`, `["$5.00","CA$5.00","A$5.00"]`},
 		{"labels of marks don't overlap",
 			`m.markLabels([100, 104, 400, 590].map(x => ({ x, word: 'Rule changed' })), 600, 7).map(l => [l.word, l.left])`,
-			`[["2 changes",113],["Rule changed",409],["Rule changed",497]]`},
+			`[["2 marks",113],["Rule changed",409],["Rule changed",497]]`},
 
 		{"replayed order with a later live event", `late([0, 600], [60, 600], [300, 600], [660, 660])`,
 			`{"late":[false,false,false,false],"replayed":18000000}`},

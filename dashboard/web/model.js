@@ -80,10 +80,10 @@ export function durationAxis(max, most) {
   return [count * step, count]
 }
 
-/** Places the labels of marks, [{x, word}], left of `end`. Marks whose labels would overlap share one: "3 changes". */
+/** Places the labels of marks, [{x, word}], left of `end`. Marks whose labels would overlap share one: "3 marks". */
 export function markLabels(marks, end, charWidth) {
   const place = group => {
-    const word = group.length > 1 ? `${group.length} changes` : group[0].word, width = word.length * charWidth
+    const word = group.length > 1 ? `${group.length} marks` : group[0].word, width = word.length * charWidth
     const first = group[0].x, last = group.at(-1).x, left = last + 9 + width > end ? first - 9 - width : last + 9
     return { group, word, left, from: Math.min(left, first - 5), to: Math.max(left + width, last + 5) }
   }

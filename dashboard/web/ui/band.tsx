@@ -309,7 +309,7 @@ function Plot(props: BandProps & { slots: Slot[]; frame: ReturnType<typeof frame
       ))}
       {!props.since &&
         markLabels(marks, right, CHAR_WIDTH).map(l => (
-          <text class="t" x={Math.max(0, l.left)} y={top - 6}>
+          <text class="t" x={Math.max(0, l.left)} y={top - 9}>
             {l.word}
           </text>
         ))}

@@ -110,6 +110,9 @@ function nameOf(entity: string) {
   return `${kindWord(kind)} ${short(id, kind === 'ip' ? 40 : 18)}`
 }
 
+/** Returns "at 15:00", with the date unless that is today's. */
+const when = (t: number) => `${f.day(t, true) === f.day(Date.now(), true) ? '' : `on ${f.day(t)} `}at ${f.clock(t)}`
+
 export function CaseItem({ of: c }: { of: api.CaseSummary }) {
   const decided = !c.reopened && c.verdict
   const age = f.ago(c.reopened ? c.newest_alert : c.started, present())
@@ -123,7 +126,7 @@ export function CaseItem({ of: c }: { of: api.CaseSummary }) {
         <>
           <b class="b">{nameOf(c.about?.entity ?? c.entity)}</b>
           {(decided
-            ? [`${changeWord(decided.what)} by ${decided.author} at ${f.clock(Date.parse(decided.time))}`]
+            ? [`${changeWord(decided.what)} by ${decided.author} ${when(Date.parse(decided.time))}`]
             : [
                 c.counts.members > 1 ? plural(c.counts.members, 'customer') : c.about && nameOf(c.entity),
                 `${c.reopened ? 'Reopened' : 'Opened'} ${age} ago`,

@@ -72,8 +72,13 @@ export function Tabs() {
   useLayoutEffect(() => {
     // On a phone, the row scrolls. Centering the current tab also shows that it has neighbors.
     const tab = row.current?.querySelector<HTMLElement>('[aria-current]')
-    if (tab) row.current!.scrollLeft = tab.offsetLeft - (row.current!.clientWidth - tab.offsetWidth) / 2
-  }, [current])
+    const center = () => {
+      if (tab && row.current) row.current.scrollLeft = tab.offsetLeft - (row.current.clientWidth - tab.offsetWidth) / 2
+    }
+    center()
+    addEventListener('resize', center)
+    return () => removeEventListener('resize', center)
+  }, [current, tabs.length])
   if (tabs.length < 2) return null
   return (
     <nav class="place-tabs scroll" aria-label={place} ref={row}>

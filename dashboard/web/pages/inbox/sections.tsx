@@ -6,7 +6,7 @@ import { Fragment, h } from '../../html.js'
 import { tell } from '../../notice.js'
 import { AsOf, Asked, State } from '../../parts.js'
 import { to } from '../../router.js'
-import { prose } from '../../say.js'
+import { plural, prose } from '../../say.js'
 import { openCases } from '../../store.js'
 import { isDemoLoading } from '../../ui/demo.js'
 import { advice, hasCases, hidden, openIncidents, setHidden, stuck, suggestions, toDo } from '../../ui/inbox.js'
@@ -25,6 +25,9 @@ export function Kinds({ current }: { current: Kind }) {
     stuck: stuck.value.data?.findings.reduce((n, row) => n + (row.orders || row.alerts), 0),
     suggestions: suggestions.value.filter(s => !isHidden(s)).length,
   }
+  // The heading and the badge count each rule's orders as one thing to do.
+  const groups = stuck.value.data?.findings.length ?? 0
+  const isGrouped = groups < (counts.stuck ?? 0) && !isDemoLoading.value
   return (
     <nav class="inbox-kinds scroll" aria-label="Show">
       {Object.entries(KINDS).map(([kind, word]) => (
@@ -34,6 +37,7 @@ export function Kinds({ current }: { current: Kind }) {
           aria-current={kind === current || undefined}
         >
           {word} {!!counts[kind] && !isDemoLoading.value && <b class="b">{number(counts[kind])}</b>}
+          {kind === 'stuck' && isGrouped && ` in ${plural(groups, 'group')}`}
         </a>
       ))}
     </nav>

@@ -17,6 +17,9 @@ import { MatchList, WAITING } from '../../ui/matches.js'
 
 const MAX_EXPORTED = 500 // the limit of GET /v1/alerts
 
+/** This rule's title sounds like all orders that wait to be shipped, but it only finds the late ones. */
+const LATE_DISPATCH = 'paid_not_shipped'
+
 const filterOf = (row: api.RuleFindings) => ({ rule: row.rule, ...WAITING, sort: 'risk' })
 
 const countOf = (row: api.RuleFindings) =>
@@ -67,7 +70,7 @@ export function StuckItem({ of: row, isListed }: { of: api.RuleFindings; isListe
   return (
     <Item
       severity={row.severity}
-      title={`${row.title}: ${countOf(row)}`}
+      title={`${row.title}: ${countOf(row)}${row.rule === LATE_DISPATCH ? ' overdue' : ''}`}
       href={href}
       text={sentenceOf(row.reason)}
       figure={f.exact(row.money)}

@@ -141,6 +141,30 @@ function New() {
 const withPause = (yaml: string, paused: boolean) =>
   yaml.replace(/^paused:.*\n?/m, '').trimEnd() + (paused ? '\npaused: true\n' : '\n')
 
+/** Says what it takes for people to be notified, and points from a new monitor's YAML to the form. */
+const Hint = ({ isNew }: { isNew: boolean }) => (
+  <p class="monitor-note muted">
+    {isNew && (
+      <>
+        For a form instead of YAML, choose Monitor this in{' '}
+        <a class="link" href="/explore">
+          Explore
+        </a>
+        .{' '}
+      </>
+    )}
+    Incidents appear on Home and in the Inbox. People are only notified if{' '}
+    {hasRole('admin') ? (
+      <a class="link" href="/notifications">
+        email or Slack is set up
+      </a>
+    ) : (
+      'an admin has set up email or Slack'
+    )}
+    .
+  </p>
+)
+
 function One({ id }: { id: string }) {
   const d = useDefinition(MONITORS, id, FIRST)
   const m = d.now as unknown as api.CurrentMonitor | null
@@ -176,6 +200,7 @@ function One({ id }: { id: string }) {
             <span>This monitor can’t fire: {m.problem}</span>
           </div>
         )}
+        <Hint isNew={d.fresh} />
         <div class="grid">
           <Text d={d} />
           <div class="c5 col gap">

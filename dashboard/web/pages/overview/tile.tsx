@@ -10,7 +10,7 @@ import { caveatsOf, eventsWord } from '../../ui/metric/words.js'
 import { loadChart, loadFigures, useLoaded } from '../../ui/metric/load.js'
 import { useOrdersLink } from '../../ui/metric/orders.js'
 import { judge } from '../../ui/metric/ranking.js'
-import { formatOf } from '../../ui/metric/view.js'
+import { formatOf, isAdditive } from '../../ui/metric/view.js'
 import { Behind } from '../../ui/notes.js'
 import type { FigureProps } from './props.js'
 
@@ -22,8 +22,10 @@ const load: typeof loadChart = async (get, view, period, catalogue) => {
     loadFigures(get, view, period, catalogue, []),
     loadChart(get, { ...view, compare: 'none' }, period, catalogue),
   ])
-  // An unfinished window would look like a fall.
-  return { ...total, points: points.filter(p => Date.parse(p.end) <= period.watermark) }
+  // An unfinished window would look like a fall, unless it is a total that has already passed the window before it.
+  const isHigher = (i: number) =>
+    isAdditive(view.metric) && Number(points[i].value ?? NaN) > Number(points[i - 1]?.value ?? NaN)
+  return { ...total, points: points.filter((p, i) => Date.parse(p.end) <= period.watermark || isHigher(i)) }
 }
 
 /** Averages adjacent values, so that at most MAX_POINTS remain. */

@@ -57,7 +57,7 @@ export function Sees({ of, id, onlyProblems }: { of: Answer; id: string; onlyPro
   return (
     <span title={missing && 'Missing: ' + missing}>
       {r.status === 'sees' && share}
-      {r.status === 'partial' && <Pill of={['warn', onlyProblems ? 'Sees ' + share : share]} />}
+      {r.status === 'partial' && <Pill of={['warn', onlyProblems ? 'Coverage ' + share : share]} />}
       {(r.status === 'blind' || r.status === 'warming') && <Pill of={STATUS[r.status]} />}
       {r.status === 'waiting' && <span class="muted sm">not seen yet</span>}
       {r.status === 'unchecked' && <span class="muted sm">not checked</span>}

@@ -33,6 +33,9 @@ export function useLedger(rule?: string) {
 
 type Loaded = ReturnType<typeof useLedger>
 
+/** Returns a note's text without the name of the setting, which only helps whoever runs weir. */
+const withoutSetting = (note: { text: string }) => note.text.replace(' (decide.retention)', '')
+
 function Frame({ of, render }: { of: Loaded; render: (ledger: api.Ledger) => ComponentChildren }) {
   const { answer, ledger, rule, from, until } = of
   if (answer.error?.status === 404) return null
@@ -67,7 +70,7 @@ function Frame({ of, render }: { of: Loaded; render: (ledger: api.Ledger) => Com
           {ledger && render(ledger)}
         </Asked>
       </div>
-      {!!ledger?.notes.length && <footer>{prose(ledger.notes.map(note => note.text).join(' '))}</footer>}
+      {!!ledger?.notes.length && <footer>{prose(ledger.notes.map(withoutSetting).join(' '))}</footer>}
     </section>
   )
 }
@@ -120,8 +123,8 @@ function All({ ledger }: { ledger: api.Ledger }) {
         sum={gotThrough(all)}
         note={`, ${number(all.missed.orders)} of them unmatched`}
       />
+      <Fraud of={ledger} />
       <More account={all} of={ledger}>
-        <Fraud of={ledger} />
         <Prevented of={all} />
         <Days days={all.days ?? []} below={gotThrough} belowWords="got through" />
       </More>
@@ -182,7 +185,7 @@ function Fraud({ of: { orders, all } }: { of: api.Ledger }) {
   const rest = orders.fraud - stopped - through
   if (rest <= 0) return null
   return (
-    <p class="sm muted">
+    <p class="ledger-rest sm muted">
       Fraud: {plural(orders.fraud, 'order')}. Stopped: {number(stopped)}. Got through: {number(through)}. Failed anyway,
       prevented or not judged: {number(rest)}.
     </p>

@@ -175,7 +175,7 @@ function Table({ rows, coverage, from }: { rows: Row[]; coverage: ReturnType<typ
               <span class="hide-s">Matches, </span>24 h
             </th>
             <th scope="col" class="r hide-s" title="The share of orders that have what the rule needs">
-              Sees
+              Coverage
             </th>
           </tr>
         </thead>

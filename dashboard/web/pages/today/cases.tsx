@@ -24,7 +24,7 @@ export function OpenCases() {
     </a>
   )
   return (
-    <Panel id="p-cases" title="Open cases" span={12} controls={link}>
+    <Panel id="p-cases" title="Newest open cases" span={12} controls={link}>
       <div {...hold}>
         <Asked of={asked} height={96}>
           {list && rows.length > 0 ? (

@@ -146,16 +146,21 @@ function Evidence({ incident, day }: { incident: api.Incident; day: Day }) {
   ))
   const more = works.length > MAX_NAMED ? ` and ${works.length - MAX_NAMED} more` : ''
   const named = works.slice(0, MAX_NAMED).map(w => sliceName(w.labels))
-  const changes = marks.map(m => (
+  // A monitor's `since` is only the start of the period that it measured.
+  const began = Date.parse(incident.monitor ? incident.opened_at : since)
+  const marked = (m: api.Mark) => (
     <span>
       ◆ <bdi>{m.text}</bdi> at {timeOn(day, Date.parse(m.time))}
     </span>
-  ))
+  )
+  const before = marks.filter(m => Date.parse(m.time) <= began)
+  const after = marks.filter(m => !before.includes(m))
   const rows = {
     Where: place.length > 0 && place,
     Error: codes.length > 0 && codes,
     'Still works': named.join(', ') + more,
-    'Just before': changes.length > 0 && changes,
+    'Just before': before.length > 0 && before.map(marked),
+    'Just after': after.length > 0 && after.map(marked),
     Ended: ended && timeOn(day, Date.parse(ended)),
     Decision: decision && `Not a problem (${decision.reason}), by ${decision.author}`,
   }
@@ -183,6 +188,7 @@ function Cost({ loss, open }: { loss: api.IncidentLoss; open: boolean }) {
       </b>
       <span>{open ? 'lost so far' : 'lost'}</span>
       {open && perMinute > 0 && <span>{estimate(perMinute, loss.currency, loss.exponent)} more a minute</span>}
+      {open && <span>This estimate is revised, and can fall.</span>}
       {!!loss.missing?.length && <span>without {loss.missing.join(', ')}</span>}
     </div>
   )

@@ -26,8 +26,6 @@ export function Numbers({
   totals: Totals
   isAlarmed: boolean
 }) {
-  const [week] = useEarlier('orders', day, 7).points
-  const cutOff = week && day.now < day.end ? ` to ${f.clock(Date.parse(week.end))}` : ''
   return (
     <Panel
       id="p-numbers"
@@ -51,8 +49,8 @@ export function Numbers({
               </th>
               <th class="r">{day.past ? f.day(day.start) : 'Today so far'}</th>
               <th class="r">Normal</th>
-              <th class="r hide-s">{earlierWord(day, 1)}</th>
-              <th class="r hide-s">{earlierWord(day, 7) + cutOff}</th>
+              <EarlierHeading day={day} daysBack={1} />
+              <EarlierHeading day={day} daysBack={7} />
             </tr>
           </thead>
           <tbody>
@@ -91,6 +89,13 @@ function Row({ of, day, isAlarmed }: { of: Totals[string]; day: Day; isAlarmed: 
       <Earlier metric={metric} day={day} daysBack={7} />
     </tr>
   )
+}
+
+/** Names an earlier day, and the time up to which it is counted. */
+function EarlierHeading({ day, daysBack }: { day: Day; daysBack: number }) {
+  const [point] = useEarlier('orders', day, daysBack).points
+  const cutOff = point && day.now < day.end ? ` to ${f.clock(Date.parse(point.end))}` : ''
+  return <th class="r hide-s">{earlierWord(day, daysBack) + cutOff}</th>
 }
 
 function Earlier({ metric, day, daysBack }: { metric: string; day: Day; daysBack: number }) {

@@ -83,7 +83,12 @@ export function Sales({ day, totals, incidents }: Props) {
   const before = useEarlier(metric, day, daysBack)
   const lost = totalLoss(incidents)
   const since = Math.min(...incidents.map(i => Date.parse(i.since)))
-  const others = ['orders', lost || isWall() ? '' : shown('average_order_value'), lost ? '' : SUCCESS] // as many as fit
+  // As many figures as fit on one line.
+  const others = [
+    lost && isWall() ? '' : 'orders',
+    lost || isWall() ? '' : shown('average_order_value'),
+    lost ? '' : SUCCESS,
+  ]
   const facts = others.flatMap(name => (totals[name]?.isShown ? totals[name] : []))
   const note = sales.asked.error
     ? 'couldn’t refresh. Retrying automatically.'
@@ -136,7 +141,7 @@ export function Sales({ day, totals, incidents }: Props) {
         ))}
         {lost && (
           <>
-            <Fact name="Lost so far, about" href="#wrong" bad>
+            <Fact name="Estimated loss" href="#wrong" bad>
               {lost}
             </Fact>
             <Fact name={incidents.length > 1 ? `${incidents.length} problems since` : 'Since'} href="#wrong">

@@ -43,7 +43,7 @@ const LISTS: Pin[] = [
   { show: 'orders', title: 'Largest orders', query: 'sort=-total' },
   { show: 'orders', title: 'Orders not shipped', query: 'state=unshipped', range: 'all' },
   { show: 'orders', title: 'Held orders', query: 'state=outstanding&risk_status=held', range: 'all' },
-  { show: 'cases', title: 'Open cases', query: 'status=open' },
+  { show: 'cases', title: 'Open cases', query: 'status=open&sort=severity' },
   { show: 'incidents', title: 'Incidents', query: 'status=all' },
   { show: 'funnel', title: 'Funnel' },
 ]

@@ -16,6 +16,7 @@ interface Props {
 }
 
 const PARTS = { orders: 'Number of orders', basket: 'Amount per order', mix: 'Mix', rate: 'Rate' }
+const AFTER_REFUNDS = ['total_sales', 'net_sales']
 
 function Effects({ of, onSlice }: { of: api.WhyOutputBody } & Pick<Props, 'onSlice'>) {
   const { before, after, unit, currency = '', parts, slices } = of
@@ -75,6 +76,9 @@ export function Why({ figure, params, onSlice }: Props) {
           <p class="muted sm">
             Compared with {[answer.compared.from, answer.compared.to].map(t => f.stamp(Date.parse(t), 0)).join(' to ')}.
             {answer.slices.length > 1 && ' An order can be in several of these groups.'}
+            {AFTER_REFUNDS.includes(figure) &&
+              answer.parts.length > 0 &&
+              ' The amount per order is after refunds; Average order value is before them.'}
           </p>
         </div>
       )}
