@@ -84,9 +84,16 @@ func incidentFields(in *incidents.Incident, o origin) []field {
 	if len(in.Errors) > 0 && in.Errors[0].DeclineCode != "" && in.Errors[0].DeclineCode != metric.None {
 		add("Most frequent error", in.Errors[0].DeclineCode+" ("+counted(in.Errors[0].Count, "payment")+")")
 	}
-	if len(in.Marks) > 0 {
-		add("Just before", in.Marks[len(in.Marks)-1].Text)
+	var before, after string // only an earlier mark can be the cause
+	for _, m := range in.Marks {
+		if in.Monitor == "" && m.Time.After(in.Since) {
+			after = m.Text
+		} else {
+			before = m.Text
+		}
 	}
+	add("Just before", before)
+	add("Just after", after)
 	if in.Decision != nil {
 		add("Dismissed by", cmp.Or(in.Decision.Author, "unknown")+" ("+in.Decision.Reason+")")
 	}

@@ -125,3 +125,15 @@ func TestAnIncidentsTextStaysTextInSlack(t *testing.T) {
 		t.Errorf("got %s (%v), want the text escaped four times", body, err)
 	}
 }
+
+func TestAMarkAfterTheStartIsNotOfferedAsTheCause(t *testing.T) {
+	began := time.Date(2026, 3, 12, 13, 35, 0, 0, time.UTC)
+	fields := incidentFields(&incidents.Incident{Since: began, Marks: []incidents.Mark{
+		{Time: began.Add(-time.Minute), Text: "Deployed"}, {Time: began.Add(4 * time.Minute), Text: "Rolled back"}}},
+		origin{})
+	for _, want := range []field{{"Just before", "Deployed"}, {"Just after", "Rolled back"}} {
+		if !slices.Contains(fields, want) {
+			t.Errorf("the fields %v lack %v", fields, want)
+		}
+	}
+}
