@@ -84,12 +84,12 @@ function readFigures() {
   ]
 }
 
-/** Returns the digest's figures as pages write them. */
+/** Returns the figures of the digest's section on sales. */
 function readDigest({ raw }) {
-  const section = /== Sales ==\r\n(.*?)\r\n==/s.exec(raw.replaceAll('=3D', '='))[1]
-  return [...section.matchAll(/^([^:\r\n]+): (?:(\d+) orders?, )?([\d.]+%?)( EUR)?\r$/gm)]
-    .flatMap(([, name, orders, value, isMoney]) => orders
-      ? [[name, orders], ['Value not known to be paid', '€' + value]] : [[name, (isMoney ? '€' : '') + value]])
+  const section = /== Sales ==\r\n(.*?)\r\n==/s.exec(raw.replaceAll('=E2=82=AC', '€').replaceAll('=3D', '='))[1]
+  return [...section.matchAll(/^([^:\r\n]+): (?:(\d+) orders?, )?(€?[\d.]+%?)\r$/gm)]
+    .flatMap(([, name, orders, value]) =>
+      orders ? [[name, orders], ['Value not known to be paid', value]] : [[name, value]])
 }
 
 const parseCSV = file => file.replace('\ufeff', '').trim().split(/\r?\n/)
@@ -135,7 +135,7 @@ export function figures(context) {
         route => route.fulfill({ contentType: 'application/json', body: '{"series":[' }))
       await wall.goto(shop.url + '/?wall=1')
       await shows(wall, 'the failure', text('.today-notes'), /Sales: couldn’t refresh/)
-      await shows(wall, 'the wall’s state', text('.wall .fresh'), 'Incomplete')
+      await shows(wall, 'the wall’s state', text('.wall .fresh'), 'Incomplete· retrying')
       await release()
       await shows(page, 'Sales before the last sale', text('.today-facts dd'), '€365.00')
       await send(LAST_SALE)
