@@ -6,13 +6,15 @@ import { facts, figureOf } from '../../range.js'
 import { Unpaid } from '../../ui/caveats.js'
 import { AddToBoard } from '../../ui/metric/addtoboard.js'
 import { Change } from '../../ui/metric/change.js'
+import { type Get, useLoaded } from '../../ui/metric/load.js'
+import type { Period } from '../../ui/metric/period.js'
 import { comparisonWord, fieldOf, pinOf } from '../../ui/metric/view.js'
 import { judge } from '../../ui/metric/ranking.js'
 import type { Figure } from '../../ui/metric/ranking.js'
 import type { Report } from './declarations.js'
 import { available, measureOf } from './measures.js'
 import type { Measure } from './measures.js'
-import { AddTable, Value, currencyOf, loadMeasure, ordersOf, useAnswers, viewOf, write } from './values.js'
+import { AddTable, Value, currencyOf, loadMeasure, ordersOf, viewOf, write } from './values.js'
 import type { Scope } from './values.js'
 
 type Lines = NonNullable<Report['statement']>
@@ -26,7 +28,7 @@ export function useTotals(scope: Scope, compared: Measure[], plain: string[]) {
   const others = [...plain, ...(isOfItems ? [] : ['unpaid_orders', 'unpaid_value'])].filter(figureOf).map(measureOf)
   const uncompared = { ...scope, view: { ...scope.view, compare: 'none' } }
   const all = [...compared, ...others]
-  return useAnswers(scope, all, async (get, period) => {
+  const load = async (get: Get, _: unknown, period: Period) => {
     const answers = await Promise.all(
       all.map(m => loadMeasure(get, others.includes(m) ? uncompared : scope, m, period)),
     )
@@ -35,7 +37,9 @@ export function useTotals(scope: Scope, compared: Measure[], plain: string[]) {
     )
     const earlier = answers.find(a => a.earlier)?.earlier ?? null
     return { figures, earlier, warnings: answers.flatMap(a => a.warnings) }
-  })
+  }
+  // A shop's first refund or parcel adds measures. The others stay on the page while those load.
+  return useLoaded(scope.view, scope.catalogue, load, all.map(m => m.name).join())
 }
 
 type Totals = ReturnType<typeof useTotals>

@@ -356,12 +356,13 @@ function loaderOf<T>(show: (outcome: Loaded<T>) => void) {
 
 /**
  * Loads something about a view, and keeps it current. While the range rolls over or a route fails, the last result
- * stays. The result has the form that `Asked` takes.
+ * stays. It also stays while another `version` of `load` runs. The result has the form that `Asked` takes.
  */
 export function useLoaded<T>(
   view: View,
   catalogue: api.MetricsOutputBody,
   load: (get: Get, view: View, period: Period, catalogue: api.MetricsOutputBody) => Promise<T>,
+  version?: string,
 ): Loaded<T> {
   const key = JSON.stringify([{ ...view, metric: view.metric.name }, f.zone()])
   const [state, setState] = useState<Loaded<T> & { key?: string }>({})
@@ -373,6 +374,6 @@ export function useLoaded<T>(
   useEffect(() => {
     const period = periodOf(view, watermarkOf(catalogue, view))
     keepLoading(period ? async get => ({ ...(await load(get, view, period, catalogue)), period }) : undefined)
-  }, [keepLoading, catalogue])
+  }, [keepLoading, catalogue, version])
   return state.key === key ? state : {}
 }
