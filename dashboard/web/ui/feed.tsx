@@ -112,9 +112,9 @@ export function OrderFeed({ limit = 8, search = '' }: { limit?: number; search?:
                 <li key={keyOf(o)} class={entrance(keyOf(o))}>
                   <a href={to('orders', o.id)}>
                     <span class="sm muted">{timeOf(o)}</span>
-                    <span class="ell">
-                      <span class="mono">{o.number || o.id}</span>{' '}
-                      <span class="sm muted">{o.country && nameOf('country', o.country)}</span>
+                    <span class="feed-order">
+                      <span class="mono ell">{o.number || o.id}</span>
+                      <span class="sm muted ell">{o.country && nameOf('country', o.country)}</span>
                     </span>
                     <FeedStatus of={o} />
                     <b class="b">{totalOf(o)}</b>
