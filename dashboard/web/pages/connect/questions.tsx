@@ -7,7 +7,7 @@ import { plural, prose } from '../../say.js'
 import { type Answering, SETTINGS, type Setting, describe, settingOf, withAnswer, withOption } from './answers.js'
 import { sentenceFor } from './report.js'
 
-const FLAG = /(?<= )--[a-z][a-z-]+/g
+const FLAG = /(?<=[ (])--[a-z][a-z-]+/g
 
 const isTyped = (flag: string) => settingOf(flag) in SETTINGS && !SETTINGS[settingOf(flag)][1]
 
