@@ -59,7 +59,11 @@ export class Shop {
     const events = readFileSync(all, 'utf8').trim().split('\n').map(line => ({ line, time: Date.parse(/"time":"([^"]+)"/.exec(line)[1]) }))
     shop.before = events.filter(e => e.time <= Date.parse(NOON)).map(e => e.line)
     shop.after = events.filter(e => e.time > Date.parse(NOON)).map(e => e.line)
-    await shop.send(shop.before)
+    // The caller can't close a shop that it never got, and its weir would keep the run from ending.
+    await shop.send(shop.before).catch(async error => {
+      await shop.close()
+      throw error
+    })
     return shop
   }
 
