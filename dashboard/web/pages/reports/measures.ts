@@ -107,7 +107,7 @@ const RECEIVED = '/v1/facts/orders?' + query({ value: Object.entries(NEEDS).map(
 
 /** Follows what the shop sends. Call `has` only once `received` has data. */
 export function useHas() {
-  const received = useLive(facts.value?.last_order ? RECEIVED : null, { interval: 2000, minor: true })
+  const received = useLive(facts.value?.last_order ? RECEIVED : null, { interval: 2000 })
   const has: Has = need =>
     need === 'shipments' ? has('dispatches') || has('deliveries') : received.data.rows[0]?.values[need] > 0
   return { received, has }
