@@ -80,12 +80,12 @@ async function record(frames) {
   }
 }
 await drawn(page)
-await record(12)
+await record(9)
 await page.click('.demo button:has-text("Stage an outage")')
 await page.mouse.move(0, 0)
 await until('the incident', async () => (await get('/v1/incidents')).incidents.length > 0, WAIT_MS)
 await sleep(2 * EVERY_MS)
-await record(6)
+await record(4)
 
 const frames = await (await browser.newPage()).evaluate(changesIn, { shots, ...SIZE })
 await Promise.all([browser.close(), stop()])
