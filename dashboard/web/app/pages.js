@@ -132,13 +132,13 @@ export const PAGES = {
 }
 
 const MERGED = new Map([
-  ['stuck', '/inbox?show=stuck'], ['incidents', '/inbox?show=incidents'],
-  ['ledger', '/rules'], ['coverage', '/rules?coverage=1'],
+  ['/stuck', '/inbox?show=stuck'], ['/incidents', '/inbox?show=incidents'],
+  ['/ledger', '/rules'], ['/coverage', '/rules?coverage=1'],
 ])
 
 /** Returns the address that now serves one of an earlier version, if it has moved. Its parameters still apply. */
 export function movedTo({ path: [page, id, entity], params }) {
-  if (MERGED.has(page)) return MERGED.get(page)
+  if (MERGED.has('/' + page)) return MERGED.get('/' + page)
   if (page === 'entities' ? entity : id) return
   const has = (...names) => names.some(name => params.has(name)), tab = params.get('tab')
   switch ('/' + page) {
