@@ -48,7 +48,7 @@ func TestFormerCommandsKeepTheirFlags(t *testing.T) {
 		if err != nil || len(rest) > 0 {
 			t.Fatalf("there is no weir %s", path)
 		}
-		c.Flags().VisitAll(func(f *pflag.Flag) { names = append(names, f.Name) })
+		c.LocalFlags().VisitAll(func(f *pflag.Flag) { names = append(names, f.Name) })
 		return names
 	}
 	for former, now := range map[string]string{"imports": "import list", "imports undo": "import undo",
