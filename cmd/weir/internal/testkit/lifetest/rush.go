@@ -11,7 +11,7 @@ import (
 // failInARush brings 90 French customers within 20 minutes, two thirds of whom can't pay. It verifies that the incident
 // is about them alone, whoever tested cards before.
 func (l *life) failInARush(string) {
-	const code = "processor_error"
+	const code = "processing_error" // the shop's ordinary declines include processor_error
 	rush := period{time.Now(), time.Now().Add(20 * time.Minute)}
 	for i := range 90 {
 		id, at := fmt.Sprint("rush-", len(l.outages), "-", i), rush.from.Add(time.Duration(i)*13*time.Second)
