@@ -249,7 +249,11 @@ func (t *test) hasEvents(from, to time.Time) (bool, error) {
 	} else if err != nil {
 		return false, err
 	}
-	return slices.ContainsFunc(a.Series, func(s query.Series) bool { return s.Points[0].Count > 0 }), nil
+	return hasCount(a), nil
+}
+
+func hasCount(total *query.Answer) bool {
+	return slices.ContainsFunc(total.Series, func(s query.Series) bool { return s.Points[0].Count > 0 })
 }
 
 // run tests the period of the given length that ends at end. If that is longer than the monitor's own period, the limit

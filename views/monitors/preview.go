@@ -10,6 +10,7 @@ import (
 	"weir/topology/metric"
 	"weir/topology/monitor"
 	"weir/topology/window"
+	"weir/views/internal/facts/figures"
 	"weir/views/query"
 )
 
@@ -177,9 +178,19 @@ func (t *test) grain() (grain, kept time.Duration) {
 // firstEvent returns the first step in the range that has an event of the metric before it. Earlier steps say nothing
 // about the shop.
 func (t *test) firstEvent(from, to time.Time, step time.Duration) (first time.Time, err error) {
+	since := from.Add(-week).Truncate(time.Hour)
+	var hours figures.Timeline
+	if t.figure != nil && t.figure.Adds() { // one scan of the facts instead of one for each step of the search
+		if hours, err = t.timeline(t.m.Metric, nil, since, to.Truncate(time.Hour), "60m"); err != nil {
+			return from, err
+		}
+	}
 	n := sort.Search(int(to.Sub(from)/step), func(i int) bool {
 		before := from.Add(time.Duration(i) * step).Truncate(time.Hour)
-		found, failed := t.hasEvents(from.Add(-week).Truncate(time.Hour), before)
+		if total, ok := hours.Total(since, before); ok {
+			return hasCount(total)
+		}
+		found, failed := t.hasEvents(since, before)
 		err = cmp.Or(err, failed)
 		return found
 	})
