@@ -19,7 +19,21 @@ const (
 	// Unused credit is kept up to these limits, so that one slow refresh doesn't make a question rest.
 	maxCredit, maxCreditOfAll = 500 * time.Millisecond, 5 * time.Second
 	firstCredit               = 100 * time.Millisecond
+
+	// A query of the facts is scanned whole at its first refresh and every few minutes, and is cheap in between. So a
+	// question may also keep a reserve for its costliest request, and starts with one for its first.
+	reservePerWork, maxReserve = 3, 3 * time.Second
 )
+
+// charge accounts for the work of a request. The first one is free, since it has waited in its client's queue.
+func (q *question) charge(worked time.Duration) {
+	q.reserve = max(q.reserve, min(reservePerWork*worked, maxReserve))
+	if q.answer == nil {
+		q.credit = firstCredit + q.reserve
+		return
+	}
+	q.cost, q.credit = worked, q.credit-worked
+}
 
 // pay shares out the budget for the time that has passed. The caller holds r.mu.
 func (r *responses) pay(passed time.Duration, isBacklog bool) {
@@ -27,12 +41,12 @@ func (r *responses) pay(passed time.Duration, isBacklog bool) {
 	if isBacklog {
 		budget = passed / timePerWorkInBacklog
 	}
-	full := min(maxCredit, maxCreditOfAll/time.Duration(max(1, len(r.questions))))
-	need := func(q *question) time.Duration { return min(full-q.credit, passed/timePerWorkOfOne) }
+	usual := min(maxCredit, maxCreditOfAll/time.Duration(max(1, len(r.questions))))
+	need := func(q *question) time.Duration { return min(usual+q.reserve-q.credit, passed/timePerWorkOfOne) }
 	byOwner := map[string]*account{}
 	var accounts []*account
 	for _, q := range r.questions {
-		if q.credit = min(q.credit, full); q.credit == full {
+		if q.credit = min(q.credit, usual+q.reserve); need(q) == 0 {
 			continue
 		}
 		a := byOwner[q.owner]

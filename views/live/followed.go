@@ -6,6 +6,7 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -17,6 +18,9 @@ import (
 
 // errUnanswered is returned by a feed whose route hasn't answered yet. Its cohort is woken when it has.
 var errUnanswered = errors.New("the route hasn't answered yet")
+
+// relativeTime finds a time such as now-1h in a parameter.
+var relativeTime = regexp.MustCompile(`\b(now|wall)\b`)
 
 // responseFeed shows a question's answers to one cohort. It never waits for the route.
 type responseFeed struct {
@@ -52,9 +56,7 @@ func (r *responses) open(topic string, filter url.Values, by route.Client, owner
 	} else if err != nil {
 		return nil, err
 	}
-	isRelative := slices.ContainsFunc(slices.Concat(slices.Collect(maps.Values(params))...), func(value string) bool {
-		return strings.Contains(value, "now") || strings.Contains(value, "wall")
-	})
+	isRelative := slices.ContainsFunc(slices.Concat(slices.Collect(maps.Values(params))...), relativeTime.MatchString)
 	return &responseFeed{responses: r, wanted: &question{key: string(s) + request.Key, request: request, shape: s,
 		isRelative: isRelative, owner: owner, asker: by}}, nil
 }

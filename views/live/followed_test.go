@@ -424,11 +424,32 @@ func TestCostlyQuestionsSlowDownAndSaySo(t *testing.T) {
 		for i := range costly {
 			worked += time.Duration(s.asked(fmt.Sprint(i))-1) * cost
 		}
-		if worked > lasts/2+costly*cost || worked < lasts/3 {
+		if worked > lasts/2+costly*(1+3)*cost || worked < lasts/3 {
 			t.Errorf("the costly ones worked for %v of %v", worked, lasts)
 		}
 		if time.Sleep(30 * time.Second); !c.State(requests[1]).OutdatedSince.IsZero() {
 			t.Error("it is still outdated in a quiet shop")
+		}
+	})
+}
+
+// A query of the facts builds its state at the first refresh, and again every few minutes.
+func TestAnOccasionalScanDoesNotSlowAQuestionDown(t *testing.T) {
+	inSite(t, func(t *testing.T, s *site) {
+		const scan, update = time.Second, 5 * time.Millisecond
+		s.edit("a", func(p *stub) { p.cost = scan })
+		c := s.follow(figure)
+		time.Sleep(2 * scan)
+		for orders := 1.0; orders < 400; orders++ {
+			cost := update
+			if int(orders)%100 == 1 {
+				cost = scan
+			}
+			s.edit("a", func(p *stub) { p.cost = cost })
+			s.set("a", orders)
+			if time.Sleep(cost + 400*time.Millisecond); c.State(figure).Body() != orders {
+				t.Fatalf("it has %v of %v orders", c.State(figure).Body(), orders)
+			}
 		}
 	})
 }

@@ -19,7 +19,7 @@ const (
 	minPoll, maxPoll = 900 * time.Millisecond, 4900 * time.Millisecond
 	// echoAfter is when any other is asked once more after a change, because caches and indexes trail their tables.
 	echoAfter = 1500 * time.Millisecond
-	// lateAfter is how far an answer may trail its data before clients are told.
+	// lateAfter is how long an answer can be out of date before clients are told.
 	lateAfter = 3 * time.Second
 	// keepFailedFor limits how long the last body is shown while the route fails. It may have an erased id.
 	keepFailedFor = 10 * time.Minute
@@ -52,6 +52,7 @@ type question struct {
 	readsFacts  bool
 	cost        time.Duration // of the last refresh
 	credit      time.Duration // it rests while this is negative
+	reserve     time.Duration // how much more credit it may keep than others
 	isSlowed    bool          // it was late, and had to rest again
 }
 
@@ -92,9 +93,8 @@ func (q *question) isDue(now, watermark time.Time) bool {
 	return !watermark.Truncate(step).Equal(q.watermark.Truncate(step)) || age > step+maxPoll
 }
 
-// outdatedSince returns the time that subscribers are told their data is from, or zero if it counts as current. A
-// question that has been slowed down stays outdated after a refresh, until its data is seen to rest. Otherwise it would
-// flicker.
+// outdatedSince returns the answer's "as of" time, or zero if it is current. A throttled question keeps that label
+// after a refresh, until its data stops changing. Otherwise the label would flicker.
 func (q *question) outdatedSince(now time.Time) time.Time {
 	switch isBehind := !q.behindSince.IsZero(); {
 	case q.answer.rows == nil:
@@ -148,7 +148,7 @@ func (r *responses) askFirst(ctx context.Context, q *question) bool {
 	return true
 }
 
-// ask runs the request, and hands its answer to the cohorts. Without a lane, it isn't charged.
+// ask runs the request, and hands its answer to the cohorts. The first request has no lane.
 func (r *responses) ask(ctx context.Context, q *question, in *lane) {
 	m := &meter{lane: in, ended: ctx.Done()}
 	m.resume()
@@ -178,9 +178,7 @@ func (r *responses) ask(ctx context.Context, q *question, in *lane) {
 		return
 	}
 	now := time.Now()
-	if in != nil {
-		q.cost, q.credit = worked, q.credit-worked
-	}
+	q.charge(worked)
 	q.isAsking, q.answeredAt, q.readsFacts = false, now, hasWaited
 	q.isSlowed = q.credit < 0 && last != nil && !q.answer.state.OutdatedSince.IsZero()
 	next = r.limit(q, next, now)

@@ -104,7 +104,7 @@ func (r *responses) markAll(source route.Follows, now time.Time) {
 	}
 }
 
-// tick pays out the budget, asks what time has made due, and tells subscribers whose answers are late.
+// tick shares out the budget, wakes the questions that are due, and tells subscribers if their answers are late.
 func (r *responses) tick(now time.Time) {
 	routes := r.routes.Load()
 	if routes == nil {
@@ -142,7 +142,7 @@ func (r *responses) join(c *cohort, wanted *question) {
 		ctx, cancel := context.WithCancel(r.hub.ctx)
 		q, r.questions[wanted.key] = wanted, wanted
 		q.cohorts, q.wake, q.cancel = map[*cohort]struct{}{}, make(chan struct{}, 1), cancel
-		q.changedAt, q.credit = r.changedAt, firstCredit
+		q.changedAt = r.changedAt
 		r.hub.wait.Go(func() { r.follow(ctx, q) })
 	}
 	q.asker, q.cohorts[c] = wanted.asker, struct{}{} // so that one client's full queue doesn't keep others waiting

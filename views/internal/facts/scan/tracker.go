@@ -162,7 +162,7 @@ func (t *tracker) release() {
 	}
 }
 
-// planBytes is roughly what a plan takes without any groups.
+// planBytes is the approximate size of a plan that has no groups.
 const planBytes = 96 << 10
 
 // memory returns the bytes that the tracker keeps between updates, apart from its result.
