@@ -241,6 +241,9 @@ func (g *processor) apply(p logic.Input, r *logic.Record, s *shard) error {
 	}
 	s.open.keep()
 	s.flagHistory(p, in)
+	if g.Aliases && ev.Type == event.OrderCreated && isFromHistory(ev) {
+		reportPayments(p, ev.OrderID, row)
+	}
 	if err := s.retire(g, p, r.Key, s.out.deleted, row); err != nil {
 		return err
 	}

@@ -133,6 +133,20 @@ func (g *processor) applyRelease(p logic.Input, r *logic.Record, s *shard, in *I
 	return s.send(p)
 }
 
+// reportPayments tells the aliases group which providers' payments an order has, so that it releases those that belong
+// to another. That group doesn't know all the places where an earlier version has left a payment.
+func reportPayments(p logic.Partition, orderID string, row *table.Order) {
+	for _, o := range ordersOf(row) {
+		for _, e := range o.Entries {
+			if event.Type(e.Type) == event.PaymentCaptured && !e.Moved && e.Reference != "" && isFromProcessor(e) {
+				payment := event.Event{Type: event.PaymentCaptured, PaymentID: e.Reference}
+				r := &table.Reference{OrderId: orderID, AtMs: e.AtMs, Indirect: true, Follows: true}
+				p.Emit(topology.References, payment.Key(), mustEncode(r.MarshalVT()), nil)
+			}
+		}
+	}
+}
+
 // handOver sends a moved entry to its payment's row in the aliases group, after the order that the release names.
 func handOver(p logic.Partition, row *table.Order, e *table.Entry, release *event.Event) {
 	ev, now := paymentEvent(e), p.Now().UnixMilli()

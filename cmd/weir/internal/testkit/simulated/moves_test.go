@@ -107,13 +107,41 @@ func TestPaymentsMeetTheirOrdersWeeksLater(t *testing.T) {
 	}
 }
 
+// An earlier version's import could give a payment to another store's order with the same number. The payment's alias
+// has no record of that.
+func TestAHistoryTakesAPaymentOutOfTheWrongOrder(t *testing.T) {
+	var misplaced []sim.Record
+	at := minutesIn(2)
+	payment := &table.Stray{Topic: event.PaymentCaptured.Stream(), ArrivedMs: int64(at), Value: fmt.Appendf(nil,
+		`{"id":"stripe:ch_1:captured","type":"payment.captured","time":%d,"payment_id":"pi_1","amount":"50.00",
+		"currency":"EUR"}`, at)}
+	for _, r := range []*table.Reference{{OrderId: "7", AtMs: int64(at)}, {Stray: payment, AtMs: int64(at)}} {
+		value, _ := r.MarshalVT() // an error shows as a dead letter
+		misplaced = append(misplaced, sim.Record{Topic: topology.References, Key: "merchant_reference:#1", Value: value})
+	}
+	sources := []source{shopifySource("manual", "x"),
+		wooSource(provider.Store{Name: "a", Sites: []string{"a"}}, "601", "stripe", "pi_1"),
+		{webhooks: []webhook{fromStripe(2, "charge.succeeded", `"captured":true,"amount_captured":5000`, "")}}}
+	const paid = "50.00 ordered, 5000 captured, 0 refunded"
+	for seed := range uint64(2) {
+		got := connectInTurn(t, sources, seed, misplaced...)
+		if !maps.Equal(got, map[string]string{"7": paid, "601": paid}) {
+			t.Errorf("with %s first: got %q, want each order paid once", sources[0].webhooks[0].sender, got)
+		}
+		slices.Reverse(sources)
+	}
+}
+
 // connectInTurn reads each source with what is connected by then. It then reads the histories again, and describes the
 // orders that count for anything.
-func connectInTurn(t *testing.T, sources []source, seed uint64) map[string]string {
+func connectInTurn(t *testing.T, sources []source, seed uint64, stored ...sim.Record) map[string]string {
 	w, err := New(scenario.Setup{Config: map[string]string{"aliases": "3d"},
 		Schedule: scenario.Schedule{Seed: seed, Partitions: 2, Instances: 1}})
 	if err != nil {
 		t.Fatal(err)
+	}
+	for _, r := range stored {
+		w.cluster.Produce(r)
 	}
 	s := provider.Settings{Aliases: true}
 	for i, from := range slices.Concat(sources, sources) {
