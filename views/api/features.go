@@ -92,7 +92,7 @@ func (d *Deps) Features(s *route.Server) []route.Feature {
 		&definitions.Routes{Server: s, Book: d.Book},
 		&panels.Routes{Server: s, PanelBook: d.PanelBook},
 		&monitors.Routes{Server: s, MonitorBook: d.MonitorBook, Ranges: d.Ranges, Figures: d.OpenFigures,
-			NotifiesIncidents: d.notifiesIncidents},
+			NotifiesIncidents: d.notifiesIncidents, Incidents: d.Incidents},
 		&incidents.Routes{Server: s, Incidents: d.Incidents},
 
 		&checkout.Routes{Server: s, Checkout: d.Checkout},

@@ -56,6 +56,8 @@ type verdict struct {
 	Payments     *IncidentPayments `json:"payments,omitempty"`
 	At           time.Time         `json:"at"`      // event time
 	Written      time.Time         `json:"written"` // wall clock
+	// Broken has the problem of each monitor that keeps failing. Only the publisher finds out, but all servers show it.
+	Broken map[string]string `json:"broken,omitempty"`
 }
 
 // contents is what the topic of incidents holds. The values in its maps are never modified.

@@ -31,7 +31,8 @@ type Detector interface {
 // checker runs the detector and the monitors. It isn't safe for concurrent use.
 type checker struct {
 	*Config
-	detector Detector
+	detector     Detector
+	failingSince map[string]time.Time // by monitor; wall clock
 }
 
 // check updates the incidents and the verdict in c. If the detector fails, monitors are still evaluated, and the other

@@ -43,7 +43,7 @@ func (c *contents) known() (known []normal.Incident) {
 func (k *checker) takeReport(c *contents, src query.Metrics, report normal.Report, at, now time.Time) error {
 	v := verdict{State: string(report.State), LearningDays: report.LearningDays, At: at.Truncate(time.Minute),
 		Total:    &IncidentTotal{Metric: "orders", Actual: report.Orders, Normal: (*IncidentRange)(report.NormalOrders)},
-		Payments: paymentsOf(report.Payments), Written: c.verdict.Written}
+		Payments: paymentsOf(report.Payments), Written: c.verdict.Written, Broken: c.verdict.Broken}
 	if !reflect.DeepEqual(v, c.verdict) {
 		v.Written = now
 	}

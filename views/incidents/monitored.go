@@ -33,10 +33,16 @@ type Reading struct {
 	Summary      string    // both, in a sentence
 	// Orders has parameters that replace those of the incident's link to its orders. An empty value removes one.
 	Orders string
+	// Problem says why the evaluation failed, and what to do about it. Every role may see it.
+	Problem string
 }
 
+// brokenAfter is how long a monitor must fail at every check before its problem is shown. That outlasts a restart, and
+// one query that runs into its timeout.
+const brokenAfter = 2 * time.Minute
+
 // evaluateMonitors opens, updates and resolves the monitors' incidents. A silent shop is one incident, so it opens no
-// others. Deleting a monitor resolves its incident.
+// others. Deleting a monitor resolves its incident. The verdict gets the problems of monitors that keep failing.
 func (k *checker) evaluateMonitors(c *contents, src query.Metrics, at, now time.Time) error {
 	if k.Monitors == nil {
 		return nil
@@ -49,6 +55,7 @@ func (k *checker) evaluateMonitors(c *contents, src query.Metrics, at, now time.
 		}
 	}
 	var errs []error
+	failingSince, problems := map[string]time.Time{}, map[string]string{}
 	for _, m := range k.Monitors() {
 		old := unresolved[m.ID]
 		if old == nil && c.verdict.State == string(normal.NoData) {
@@ -57,6 +64,12 @@ func (k *checker) evaluateMonitors(c *contents, src query.Metrics, at, now time.
 		reading, err := m.Evaluate(src, at, old != nil)
 		if err != nil {
 			errs = append(errs, fmt.Errorf("monitor %s: %w", m.ID, err))
+		}
+		if reading.Problem != "" {
+			failingSince[m.ID] = cmp.Or(k.failingSince[m.ID], now)
+			if now.Sub(failingSince[m.ID]) >= brokenAfter {
+				problems[m.ID] = reading.Problem
+			}
 		}
 		// A period that reaches back before the live feed lacks whatever the import didn't have.
 		known := err == nil && reading.Known && (old != nil || !reading.Since.Before(c.liveSince()))
@@ -69,6 +82,7 @@ func (k *checker) evaluateMonitors(c *contents, src query.Metrics, at, now time.
 			delete(unresolved, m.ID)
 		}
 	}
+	k.failingSince, c.verdict.Broken = failingSince, problems
 	for _, r := range unresolved {
 		in, end := r.Incident, slices.MaxFunc([]time.Time{at, r.Incident.OpenedAt}, time.Time.Compare)
 		link, _ := url.ParseQuery(in.Orders)

@@ -115,3 +115,26 @@ func TestOlderPublishersDoNotSeeTheIncidentOfAMonitorOnTheFacts(t *testing.T) {
 		t.Errorf("still stored: %v", stored.records)
 	}
 }
+
+func TestEveryServerShowsTheProblemOfAMonitorThatKeepsFailing(t *testing.T) {
+	s, follower := newShop(query.Shop{}), New(Config{})
+	follower.book.Store(newBook())
+	reading, at := s.watch("Few orders"), noon
+	for i, c := range []struct{ problem, want string }{
+		{"starting", ""}, {"", ""}, {"slow", ""}, {"slow", ""},
+		{"down", "down"}, {"down", "down"}, {"", ""}, {"slow", ""},
+	} {
+		before := s.clone()
+		reading.Problem, at = c.problem, at.Add(time.Minute)
+		s.step(t, moment{at, true})
+		changes, _ := s.changesSince(before)
+		for _, change := range changes {
+			if err := follower.book.Load().apply(change.key, change.value); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if got := follower.MonitorProblems()["few"]; got != c.want {
+			t.Errorf("minute %d: got %q, want %q", i, got, c.want)
+		}
+	}
+}

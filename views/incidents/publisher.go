@@ -52,7 +52,7 @@ func (s *Service) publish(ctx context.Context, term election.Term[*book]) error 
 
 // checkRepeatedly checks the shop and keeps b up to date, until ctx ends or a write fails.
 func (s *Service) checkRepeatedly(ctx context.Context, b *book, write func([]change, []*Event) error) error {
-	k := &checker{&s.cfg, s.cfg.NewDetector()}
+	k := &checker{Config: &s.cfg, detector: s.cfg.NewDetector()}
 	var wasReady, wasFailing bool
 	for {
 		now, before := s.cfg.Now(), b.snapshot()
@@ -68,6 +68,7 @@ func (s *Service) checkRepeatedly(ctx context.Context, b *book, write func([]cha
 			wasFailing = err != nil
 		} else {
 			m, wait = moment{at: before.verdict.At}, wait/4
+			clear(k.failingSince) // one failure before a long pause isn't a lasting one
 		}
 		wasReady = ready
 		if s.cfg.Problems != nil {

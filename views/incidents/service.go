@@ -184,6 +184,15 @@ func (c *contents) urgency(r *record) (lost int64) {
 	return lost
 }
 
+// MonitorProblems returns, by id, why monitors keep failing. Callers must not modify it.
+func (s *Service) MonitorProblems() map[string]string {
+	c, err := s.contents()
+	if err != nil {
+		return nil
+	}
+	return c.verdict.Broken
+}
+
 // Get returns an incident, or nil if there is none with this id.
 func (s *Service) Get(id string) (*Incident, error) {
 	c, err := s.contents()

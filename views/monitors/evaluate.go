@@ -19,6 +19,7 @@ import (
 	"weir/views/internal/facts"
 	"weir/views/internal/facts/figures"
 	"weir/views/normal"
+	"weir/views/panics"
 	"weir/views/query"
 )
 
@@ -53,32 +54,38 @@ type result struct {
 
 // Evaluate tests a monitor on the period that ends at the watermark at. If the monitor is already firing, it keeps
 // firing until its condition has been false for 15 minutes. The reading isn't known in its quiet hours, or while data
-// is missing. An error means that the monitor can't be evaluated, for example because its metric was removed.
+// is missing. An error means that the monitor can't be evaluated, and the reading's Problem then explains it to users.
 func Evaluate(m monitor.Monitor, src Source, at time.Time, firing bool) (incidents.Reading, error) {
 	return evaluate(context.Background(), m, src, at, firing)
 }
 
-func evaluate(ctx context.Context, m monitor.Monitor, src Source, at time.Time, firing bool) (incidents.Reading,
-	error) {
+func evaluate(ctx context.Context, m monitor.Monitor, src Source, at time.Time, firing bool,
+) (reading incidents.Reading, err error) {
 	ctx, cancel := context.WithTimeout(ctx, evaluateWithin)
 	defer cancel()
 	t := &test{Source: src, ctx: ctx, m: &m, now: at, isFiring: firing}
-	defer t.close()
-	var r result
-	err := t.prepare()
-	switch {
-	case errors.Is(err, figures.ErrBehind):
-		return incidents.Reading{}, nil
-	case err != nil:
-	case !t.isStock():
-		r, err = t.runLatest()
-	case !t.isQuiet(at, 0):
-		r, err = t.runStock()
+	err = panics.AsError(func() (err error) { // one monitor must not stop the others
+		defer t.close()
+		var r result
+		switch err = t.prepare(); {
+		case err != nil:
+		case !t.isStock():
+			r, err = t.runLatest()
+		case !t.isQuiet(at, 0):
+			r, err = t.runStock()
+		}
+		if err == nil && r.Known {
+			reading = t.reading(r)
+		}
+		return err
+	})
+	if err != nil {
+		reading.Problem = problemOf(err)
 	}
-	if err != nil || !r.Known {
-		return incidents.Reading{}, err
+	if errors.Is(err, figures.ErrBehind) { // too common to log
+		return reading, nil
 	}
-	return t.reading(r), nil
+	return reading, err
 }
 
 // runLatest tests the newest period and, if the monitor is firing, those of the 15 minutes before.
@@ -266,7 +273,7 @@ func (t *test) run(end time.Time, length time.Duration) (result, error) {
 	}
 	var p query.Point
 	if len(a.Series) > 0 {
-		if p = a.Series[0].Points[0]; p.Value == nil && t.figure != nil { // the facts can't tell, which isn't 0
+		if p = a.Series[0].Points[0]; p.Value == nil && t.figure != nil { // unknown, not 0
 			return r, nil
 		}
 	}

@@ -80,12 +80,17 @@ func factsRequest(name string, params url.Values) figures.Request {
 	return figures.Request{Name: name, Params: params, Where: where}
 }
 
+// refusedError is the reason that the facts gave for refusing a query. It is written for users.
+type refusedError string
+
+func (e refusedError) Error() string { return string(e) }
+
 // timeline reads a figure from the facts. Its errors are never a ParamError, which callers take for a period that isn't
 // kept, but which here means that the query was too slow or too large.
 func (t *test) timeline(name string, params url.Values, from, to time.Time, window string) (figures.Timeline, error) {
 	line, err := t.sources.Timeline(t.ctx, factsRequest(name, params).Between(from, to, window))
 	if p, ok := query.IsParam(err); ok {
-		err = errors.New(p.Detail)
+		err = refusedError(p.Detail)
 	}
 	return line, err
 }

@@ -2,6 +2,7 @@ package monitors_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"math"
@@ -33,6 +34,8 @@ func newFactsShop(t *testing.T) (*shop, *figurestest.Shop) {
 
 func outcome(r incidents.Reading) string {
 	switch {
+	case r.Problem != "":
+		return "failing: " + r.Problem
 	case !r.Known:
 		return "unknown"
 	case !r.Firing:
@@ -89,7 +92,7 @@ func TestIncompleteFactsNeitherFireNorResolve(t *testing.T) {
 		}
 		spoil(stored)
 		for _, firing := range []bool{false, true} {
-			if r, _ := monitors.Evaluate(m, s.Source, noon, firing); r.Known {
+			if r, _ := monitors.Evaluate(m, s.Source, noon, firing); r.Known || r.Problem == "" {
 				t.Errorf("%s: %+v", name, r)
 			}
 		}
@@ -253,9 +256,33 @@ func TestChecksNeverWaitForTheFacts(t *testing.T) {
 		stored.Scanning = func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() }
 		expect("when a scan begins to hang", "90", true, "quiet")
 		time.Sleep(time.Minute)
-		expect("after its deadline", "90", true, "unknown")
+		expect("after its deadline", "90", true, "failing: its query takes too long")
+		time.Sleep(30 * time.Second)
+		expect("while the next scan hangs", "90", true, "failing: its query takes too long")
 		stored.Scanning = nil
-		time.Sleep(time.Minute)
+		time.Sleep(2 * time.Minute)
 		expect("after the recovery", "90", true, "quiet")
 	})
+}
+
+func TestAFailedTestSaysWhyWithoutInternalDetails(t *testing.T) {
+	const hidden = "its query keeps failing; see the server log for the cause"
+	s, stored := newFactsShop(t)
+	stored.Sell(t, noon.Add(-time.Minute), "80.00", "")
+	m := s.monitor("metric: net_sales, when: below, limit: 5")
+	for cause, want := range map[error]string{
+		&query.ParamError{Detail: "too slow; ask less"}:      "its query keeps failing: too slow; ask less",
+		&query.NotReadyError{Table: "facts", Why: "down"}:    "facts cannot be read yet: down; check System health",
+		errors.New("open /data/facts/7: input/output error"): hidden,
+	} {
+		stored.Scanning = func(context.Context) error { return cause }
+		if r, err := monitors.Evaluate(m, s.Source, noon, false); err == nil || r.Problem != want {
+			t.Errorf("got %q and %v, want %q", r.Problem, err, want)
+		}
+	}
+	streaming := s.monitor("metric: orders, when: below, limit: 5")
+	s.Metrics = nil // reading them panics
+	if r, err := monitors.Evaluate(streaming, s.Source, noon, false); err == nil || r.Problem != hidden {
+		t.Errorf("on a streaming metric: got %q and %v", r.Problem, err)
+	}
 }

@@ -8,7 +8,7 @@
 //	watcher.go   evaluates those in the background
 //	pending.go   allows for events that are counted late, such as payments in the funnel
 //	preview.go   the same test on the past weeks
-//	words.go     a result as a sentence
+//	words.go     a result or a failure as a sentence
 package monitors
 
 import (

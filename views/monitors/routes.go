@@ -11,6 +11,7 @@ import (
 	"weir/topology/access"
 	"weir/topology/monitor"
 	"weir/topology/rulebook"
+	"weir/views/incidents"
 	"weir/views/internal/definitions"
 	"weir/views/internal/facts/figures"
 	"weir/views/normal"
@@ -21,9 +22,10 @@ import (
 // Routes serves the definitions of monitors.
 type Routes struct {
 	*route.Server
-	MonitorBook       definitions.Book // may be nil
-	Ranges            *normal.Ranges   // may be nil
-	Figures           figures.Open     // may be nil
+	MonitorBook       definitions.Book    // may be nil
+	Incidents         incidents.Incidents // may be nil
+	Ranges            *normal.Ranges      // may be nil
+	Figures           figures.Open        // may be nil
 	NotifiesIncidents func() bool
 }
 
@@ -69,7 +71,7 @@ type Monitors struct {
 // CurrentMonitor is the current version of one monitor.
 type CurrentMonitor struct {
 	monitor.Monitor
-	Problem   string     `json:"problem" doc:"why it can't be evaluated, such as a removed metric; empty if it can"`
+	Problem   string     `json:"problem" doc:"why it can't be evaluated, such as a removed metric or a query that keeps failing; empty if it can"`
 	Version   int64      `json:"version" doc:"starts at 1, and increases with each change"`
 	Text      string     `json:"text" doc:"the definition as YAML"`
 	Author    string     `json:"author" doc:"author of the last change"`
@@ -111,6 +113,14 @@ func (s *Routes) allMonitors() *monitorsOutput {
 	book, _ := s.MonitorBook.Newest()
 	out := &monitorsOutput{ETag: definitions.RevisionETag(book.Revision), Body: DescribeMonitors(book, s.Catalogue)}
 	out.Body.Notifies = s.NotifiesIncidents()
+	if checks, ok := s.Incidents.(interface{ MonitorProblems() map[string]string }); ok {
+		problems := checks.MonitorProblems()
+		for i, m := range out.Body.Monitors {
+			if m.Problem == "" && !m.Paused {
+				out.Body.Monitors[i].Problem = problems[m.ID]
+			}
+		}
+	}
 	return out
 }
 

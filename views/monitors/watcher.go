@@ -13,7 +13,6 @@ import (
 	"weir/topology/rulebook"
 	"weir/views/incidents"
 	"weir/views/internal/tasks"
-	"weir/views/panics"
 	"weir/views/query"
 )
 
@@ -79,7 +78,7 @@ func (w *Watcher) latest(m monitor.Monitor, text string) evaluation {
 		j.wantedAt = at
 		tasks.Wake(w.wake)
 		if time.Since(j.beganAt) > w.maxAge || at.Sub(j.testedAt).Abs() > w.maxAge {
-			return incidents.Reading{}, nil
+			return incidents.Reading{Problem: j.reading.Problem}, nil // a query that hangs has only old readings
 		}
 		return j.reading, nil
 	}
@@ -111,11 +110,7 @@ func (w *Watcher) evaluate(ctx context.Context, j *job) {
 	if at.IsZero() || ctx.Err() != nil {
 		return
 	}
-	var reading incidents.Reading
-	err := panics.AsError(func() (err error) { // one monitor must not stop the others
-		reading, err = evaluate(ctx, j.monitor, w.src, at, j.firing)
-		return err
-	})
+	reading, err := evaluate(ctx, j.monitor, w.src, at, j.firing)
 	if err != nil && !j.isFailing && ctx.Err() == nil {
 		w.log.Warn("cannot test a monitor; retrying", "monitor", j.monitor.ID, "error", err)
 	}

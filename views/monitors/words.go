@@ -1,14 +1,20 @@
 package monitors
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"math"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/danielgtaylor/huma/v2"
+
 	"weir/topology/metric"
 	"weir/topology/window"
+	"weir/views/internal/facts/figures"
+	"weir/views/query"
 )
 
 // summary describes a result, such as "72% in the past 15m. The limit is 80%."
@@ -45,6 +51,26 @@ func (t *test) summary(r result) string {
 		text += " Left out for lack of an exchange rate: " + strings.Join(r.missing, ", ") + "."
 	}
 	return text
+}
+
+// problemOf explains why a test failed, and what to do. Every role sees that, so it quotes only the errors that the API
+// would also show. Others may name files or hosts.
+func problemOf(err error) string {
+	const failing = "its query keeps failing"
+	if p, ok := query.IsParam(err); ok {
+		return failing + ": " + p.Detail
+	}
+	switch {
+	case errors.As(err, new(refusedError)):
+		return failing + ": " + err.Error()
+	case errors.As(err, new(*query.NotReadyError)), errors.As(err, new(huma.StatusError)),
+		errors.Is(err, figures.ErrBehind):
+		cause, _, _ := strings.Cut(err.Error(), ". ") // without the advice to try again
+		return cause + "; check System health"
+	case errors.Is(err, context.DeadlineExceeded):
+		return "its query takes too long; use a shorter period or a simpler filter"
+	}
+	return failing + "; see the server log for the cause"
 }
 
 func (t *test) format(v float64) string {
