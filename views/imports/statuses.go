@@ -53,8 +53,8 @@ func parseSteps(value, meaning string) ([]string, error) {
 	return steps, nil
 }
 
-// applyStatuses adds what the user has said about statuses to a table's mappings. It notes in isUsed which of the
-// values the table has.
+// applyStatuses updates a table's mappings with the steps that the user chose for each status. It marks in isUsed the
+// statuses that occur in the table.
 func (a *Answers) applyStatuses(ctx context.Context, r *detect.Reading, isUsed map[string]bool) error {
 	isAccepted := slices.Contains(a.Accept, "status")
 	if len(r.Mappings) == 0 || len(a.Statuses) == 0 && !isAccepted {
@@ -78,7 +78,7 @@ func (a *Answers) applyStatuses(ctx context.Context, r *detect.Reading, isUsed m
 	for _, value := range slices.Sorted(maps.Keys(found)) {
 		steps, _ := parseSteps(value, a.Statuses[value]) // Check has passed
 		isUsed[value] = true
-		// Of several columns with the value, those are meant in which it is unknown.
+		// If several columns have the value, prefer those that have no mapping for it yet.
 		columns := slices.DeleteFunc(slices.Clone(found[value]), func(name string) bool {
 			return slices.ContainsFunc(slices.Collect(maps.Keys(r.Mappings[0].Statuses[name])), isLike(value))
 		})
