@@ -78,6 +78,12 @@ func (a *app) publishWith(ctx context.Context, latest *definitions.Revision, nex
 	if err != nil {
 		return err
 	}
+	return a.printRevision(revision, effects, show)
+}
+
+// printRevision prints what a change did, and which revision is active.
+func (a *app) printRevision(revision int64, effects []rulebook.Effect,
+	show func(io.Writer, []rulebook.Effect) error) (err error) {
 	if len(effects) == 0 {
 		_, err = fmt.Fprintf(a.out, "nothing to change: revision %d is identical\n", revision)
 	} else if err = show(a.out, effects); err == nil {

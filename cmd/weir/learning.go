@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
+	"net/url"
 	"strings"
 	"time"
 
@@ -13,11 +15,13 @@ import (
 
 	"weir/cmd/weir/internal/definitions"
 	"weir/cmd/weir/internal/env"
+	"weir/cmd/weir/internal/inspect"
 	"weir/cmd/weir/internal/past"
 	"weir/topology"
 	"weir/topology/rule"
 	"weir/topology/rulebook"
 	"weir/topology/spelling"
+	"weir/views/api"
 	"weir/views/learning"
 	"weir/views/sink/files"
 )
@@ -28,11 +32,15 @@ const learningSources = `Orders are read from the orders table of the running in
 and with --events also from --truth. Unless you set them, weir chooses a training period and a later
 test period. Training sees only the labels that had arrived when the test period began.`
 
+// learningOnServer is another such paragraph, for the commands that can also ask a server.
+const learningOnServer = `With --server, that server does the work, for at most 30 minutes.`
+
 // learningData holds the flags that say what to learn from.
 type learningData struct {
 	past.Training
 	periods [4]string // in the order of periodFlags
 	weekly  bool
+	model   string // the name of the model to train
 }
 
 var periodFlags = [4][2]string{
@@ -67,22 +75,30 @@ func (l *learningData) addFittingFlags(c *cobra.Command) {
 	}
 }
 
-// load builds the table, and shows its progress.
-func (l *learningData) load(ctx context.Context, a *app) (d *past.Data, err error) {
+// parsePeriods sets Periods from the flags.
+func (l *learningData) parsePeriods() (err error) {
 	p, now := &l.Periods, time.Now()
 	for i, at := range []*time.Time{&p.TrainFrom, &p.TrainTo, &p.TestFrom, &p.TestTo} {
 		if *at, err = past.Moment("--"+periodFlags[i][0], l.periods[i], now); err != nil {
-			return nil, err
+			return err
 		}
 	}
 	if err := p.Check(); err != nil {
-		return nil, env.Usage(err)
+		return env.Usage(err)
+	}
+	return nil
+}
+
+// load builds the table, and shows its progress.
+func (l *learningData) load(ctx context.Context, a *app) (*past.Data, error) {
+	if err := l.parsePeriods(); err != nil {
+		return nil, err
 	}
 	if l.Truth != "" && len(l.Events) == 0 {
 		return nil, env.Usage(errors.New("--truth needs --events; to add labels to a running installation, use " +
 			"`weir labels upload`"))
 	}
-	steps := &stepProgress{w: a.err, shown: now}
+	steps := &stepProgress{w: a.err, shown: time.Now()}
 	defer steps.finish()
 	return l.Load(ctx, a.Env, steps.show)
 }
@@ -93,6 +109,7 @@ type learnedOutput struct {
 	apply  bool
 	by     signature
 	weekly *learning.Work // the result, if it is a stored one
+	job    string         // the result's id, if it is a server's
 }
 
 func (l *learnedOutput) addFlags(c *cobra.Command) {
@@ -157,7 +174,10 @@ func (l *learnedOutput) deliver(ctx context.Context, a *app, r learnedReport, wa
 // of that kind instead.
 func (l *learnedOutput) learn(ctx context.Context, a *app, data *learningData, kind string,
 	fit func(d *past.Data, progress func(string, int64, int64)) (learning.Work, error)) error {
-	if data.weekly {
+	switch {
+	case a.AsksServer:
+		return l.learnOnServer(ctx, a, data, kind)
+	case data.weekly:
 		return l.deliverWeekly(ctx, a, kind)
 	}
 	d, err := data.load(ctx, a)
@@ -172,6 +192,24 @@ func (l *learnedOutput) learn(ctx context.Context, a *app, data *learningData, k
 		return err
 	}
 	return l.deliverWork(ctx, a, &w, d.Current)
+}
+
+// learnOnServer is like learn, but the view server does the work.
+func (l *learnedOutput) learnOnServer(ctx context.Context, a *app, data *learningData, kind string) (err error) {
+	var job api.LearningJob
+	if data.weekly {
+		job, err = past.WeeklyOnServer(ctx, a.Env, kind)
+	} else if err = data.parsePeriods(); err == nil {
+		steps := &stepProgress{w: a.err, shown: time.Now()}
+		job, err = past.LearnOnServer(ctx, a.Env, kind,
+			api.TrainingRequest{LearningPeriods: api.LearningPeriods(data.Periods), Name: data.model}, steps.show)
+		steps.finish()
+	}
+	if err != nil {
+		return err
+	}
+	l.job = job.ID
+	return l.deliverWork(ctx, a, &learning.Work{Suggestions: job.Suggestions, Training: job.Training}, nil)
 }
 
 func (l *learnedOutput) deliverWork(ctx context.Context, a *app, w *learning.Work, base *rule.Document) error {
@@ -212,6 +250,9 @@ func (l *learnedOutput) add(ctx context.Context, a *app, file string, base *rule
 	if err != nil {
 		return err
 	}
+	if l.job != "" {
+		return l.addOnServer(ctx, a, book)
+	}
 	var next rulebook.Document
 	if l.weekly != nil {
 		next, err = l.weekly.Add(book.Book, file)
@@ -222,6 +263,20 @@ func (l *learnedOutput) add(ctx context.Context, a *app, file string, base *rule
 		err = a.publishWith(ctx, book, next, l.by, printLearnedEffects)
 	}
 	return definitions.Mistakes(rulebook.Rules, err)
+}
+
+// addOnServer has the view server apply its job, because only it knows which rules were in force when the job began.
+func (l *learnedOutput) addOnServer(ctx context.Context, a *app, before *definitions.Revision) error {
+	_, err := inspect.Send[struct{}](ctx, a.Env, http.MethodPost, past.LearningPath+"/"+url.PathEscape(l.job)+"/apply",
+		api.LearnedChoice{Author: a.Author(l.by.author), Comment: l.by.comment})
+	if err != nil {
+		return err
+	}
+	after, err := definitions.Latest(ctx, a.Env, rulebook.Rules)
+	if err != nil {
+		return err
+	}
+	return a.printRevision(after.Revision, rulebook.Compare(&before.Document, &after.Document), printLearnedEffects)
 }
 
 // printLearnedEffects sums up new features in one line, because a model has dozens.

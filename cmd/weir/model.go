@@ -46,22 +46,22 @@ func newModelTrain(sys system) *cobra.Command {
 		Long: long(`Fits boosted trees to the training period, and measures them on the test period. If they beat the
 rules in force there, they are fitted again on all labels. The result is a rules file with that
 model, its features and one rule in shadow. Otherwise nothing is written or applied, and the report
-says why.`, learningSources),
+says why.`, learningSources, learningOnServer),
 		Example: `  weir model train --apply
   weir model train --events past.ndjson.zst --truth chargebacks.csv --output model.yaml`,
 		Args: cobra.NoArgs,
 	}, func(ctx context.Context, a *app, _ []string) error {
-		if err := cmp.Or(train.CheckName(o.Name), to.check(&data)); err != nil {
+		if err := cmp.Or(train.CheckName(data.model), to.check(&data)); err != nil {
 			return env.Usage(err)
 		}
 		return to.learn(ctx, a, &data, learning.Train,
 			func(d *past.Data, progress func(string, int64, int64)) (w learning.Work, err error) {
-				o.Current, o.Progress = d.Current, progress
+				o.Name, o.Current, o.Progress = data.model, d.Current, progress
 				w.Training, err = train.Run(ctx, d.Table, d.Split, o)
 				return w, err
 			})
 	})
-	c.Flags().StringVar(&o.Name, "name", "", modelNameHelp)
+	c.Flags().StringVar(&data.model, "name", "", modelNameHelp)
 	c.Flags().BoolVar(&o.Force, "force", false, "keep a model that holds, but doesn't beat the rules in force")
 	data.addFittingFlags(c)
 	to.addFlags(c)
@@ -141,7 +141,8 @@ func newRulesSuggest(sys system) *cobra.Command {
 		Long: long(`Searches the training period for up to five short rules, and measures them on the later test period.
 Rules that don't hold there are dropped and named. The thresholds of the others are fitted again on
 all labels. The result is a rules file with tests, whose rules are in shadow. With too few labels,
-or if nothing holds, nothing is written or applied, and the report says why.`, learningSources),
+or if nothing holds, nothing is written or applied, and the report says why.`, learningSources,
+			learningOnServer),
 		Example: `  weir rules suggest
   weir rules suggest --apply --comment 'learned from the chargebacks of March'
   weir rules suggest --events past.ndjson.zst --truth chargebacks.csv --output suggested.yaml`,

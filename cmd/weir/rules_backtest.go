@@ -28,9 +28,10 @@ func newRulesBacktest(sys system) *cobra.Command {
 	const use = "backtest FILE…"
 	c := below(sys, "rules", use, &cobra.Command{
 		Short: "Test rules against past events",
-		Long: long(`Runs the rules in the files over past events, inside this process, and reports what they would have
-found: alerts by rule and day, amounts at risk, overlap between rules, examples and cost. No alerts
-are published, and nothing is changed.`,
+		Long: long(`Runs the rules in the files over past events, and reports what they would have found: alerts by rule
+and day, amounts at risk, overlap between rules, examples and cost. No alerts are published, and
+nothing is changed. With --server, that server does the work: it stops after 15 minutes or 5 million
+events, and lists at most 200 alerts.`,
 			`Events are read from the source topics, as far back as they go, or from files (--events) in the
 formats of weir replay. --from excludes alerts that started earlier, but earlier events still fill
 the features.`,

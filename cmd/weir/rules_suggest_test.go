@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -127,6 +128,8 @@ func TestSuggestedRulesAreBacktestedAndStartInShadow(t *testing.T) {
 		}
 		return ""
 	})
+	onServer := []string{"--server", up.api, "--token-file", secretFile(t, admin)}
+	expectSameOnServer(t, up.kafka, onServer, file)
 	first, second, apply := job.Suggestions.Rules[0].ID, job.Suggestions.Rules[1].ID, "/v1/learning/"+job.ID+"/apply"
 	post(analyst, apply, `{}`, http.StatusForbidden)
 	post(admin, apply, `{"rules":["other"]}`, http.StatusUnprocessableEntity)
@@ -143,6 +146,30 @@ func TestSuggestedRulesAreBacktestedAndStartInShadow(t *testing.T) {
 	}
 	up.awaitAnswer(analyst, "/v1/rules/"+second, `"state":"shadow"`)
 	up.awaitAnswer(analyst, "/v1/rules/"+first, `"state":"live"`)
+}
+
+// expectSameOnServer checks that the commands with a job print the same through a server as on Kafka.
+func expectSameOnServer(t *testing.T, brokers string, onServer []string, suggested string) {
+	t.Helper()
+	timings := regexp.MustCompile(`(?m)[\d.]+ s, [\d.]+ µs per event|^((?:these rules|the others) .*?) +[\d.]+$| +`)
+	other := writeFile(t, "other.yaml", "rules: [{id: small, when: total < 11.00, state: draft}]")
+	wrong := writeFile(t, "wrong.yaml", "rules:\n  - id: typo\n    when: totl > 5\n")
+	for args, code := range map[string]int{
+		"rules backtest " + suggested + " --from 20d":                             0,
+		"rules backtest " + suggested + " " + other + " --against current --live": 0,
+		"rules backtest " + wrong:                                                 exitRefused,
+		"rules suggest --output -":                                                0,
+		"model train --name mine --test-from 20d --output -":                      0,
+	} {
+		args = strings.ReplaceAll(args, "20d", time.Now().AddDate(0, 0, -20).Format(time.DateOnly))
+		got := weir(t, invocation{args: append(strings.Fields(args), onServer...)})
+		want := weir(t, invocation{args: append(strings.Fields(args), "--brokers", brokers)})
+		if got.code != code || code != 0 && got.err != want.err || code == 0 && got.out == "" ||
+			timings.ReplaceAllString(got.out, "$1 ") != timings.ReplaceAllString(want.out, "$1 ") {
+			t.Errorf("weir %s: exit code %d\n%.4000s%s\nwant:\n%.4000s%s", args, got.code, got.out, got.err,
+				want.out, want.err)
+		}
+	}
 }
 
 func TestAnotherServersWeeklyResultIsOfferedUntilItIsStarted(t *testing.T) {
@@ -163,8 +190,9 @@ func TestAnotherServersWeeklyResultIsOfferedUntilItIsStarted(t *testing.T) {
 	if s := printedJSON[suggest.Suggestions](t, "rules", "suggest", "--weekly", "--brokers", up.kafka); s.YAML == "" {
 		t.Errorf("got %+v", s)
 	}
-	if got := up.request("", http.MethodPost, "/v1/learning/w1/apply", `{"author":"ana"}`); got.status != http.StatusOK {
-		t.Fatal(got)
+	r := weir(t, invocation{args: []string{"rules", "suggest", "--weekly", "--apply", "--server", up.api}})
+	if !strings.HasSuffix(oneLine(r.out), "added rule suggested_large shadow revision 1 is now active") {
+		t.Fatal(r)
 	}
 	up.awaitAnswer("", "/v1/rules/suggested_large", `"state":"shadow"`)
 	up.awaitAnswer("", "/v1/learning", `"offered":false`)

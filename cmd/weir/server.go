@@ -11,17 +11,19 @@ import (
 
 	"weir/cmd/weir/internal/env"
 	"weir/cmd/weir/internal/inspect"
+	"weir/cmd/weir/internal/past"
 	"weir/configs"
 )
 
 const serverFlag, tokenFlag, brokersFlag = "server", "token-file", "brokers"
 
 var (
-	// eitherWay matches the commands that work on Kafka, or on the configuration, unless they are told to ask a server.
+	// eitherWay matches the commands that can ask a server. By default, they use Kafka or the configuration.
 	eitherWay = regexp.MustCompile(`^weir (rules|metrics|monitors|model|tokens|audit|dead-letters|export|webhooks)\b`)
 	// serverless matches those that get --server with their parent's flags, but can't use it.
-	serverless = regexp.MustCompile(
-		`^weir ((rules|metrics|monitors) check|rules (test|cost|backtest|warm|suggest)|model train|features export)$`)
+	serverless = regexp.MustCompile(`^weir ((rules|metrics|monitors) check|rules (test|cost|warm)|features export)$`)
+	// startsJob matches those that have a server run a job. It supports only some of their flags.
+	startsJob = regexp.MustCompile(`^weir (rules (backtest|suggest)|model train)$`)
 	// bothWays matches those that read the rules from Kafka, and ask a server how often they match.
 	bothWays = regexp.MustCompile(`^weir rules (list|tune)$`)
 )
@@ -32,7 +34,7 @@ func isServerless(c *cobra.Command) bool { return serverless.MatchString(c.Comma
 // settings name only a server. So a named server is never passed over for brokers that may be another weir's.
 func (a *app) chooseWay(c *cobra.Command) error {
 	isFlag := func(path string) bool { return a.Origin(path).Place == configs.Flag }
-	switch {
+	switch unsupported := checkJobFlags(c); {
 	case isServerless(c) && (isFlag("inspect.server") || isFlag("inspect.token_file")):
 		return env.Usage(wrongWay(c, serverFlag))
 	case isServerless(c) || !eitherWay.MatchString(c.CommandPath()):
@@ -40,10 +42,31 @@ func (a *app) chooseWay(c *cobra.Command) error {
 		if !bothWays.MatchString(c.CommandPath()) {
 			return env.Usage(errors.New("pass either --server or --brokers, not both"))
 		}
-	default:
+	case unsupported != nil && isFlag("inspect.server"):
+		return env.Usage(unsupported)
+	case unsupported == nil:
 		lacksBrokers := a.IsGiven("inspect.server") && a.NoBrokers != nil && offers(c, brokersFlag)
 		if a.AsksServer = isFlag("inspect.server") || lacksBrokers; a.AsksServer {
 			a.Kafka.Brokers, a.NoBrokers = nil, errors.New("this needs Kafka; pass --brokers HOST:PORT instead of --server")
+		}
+	}
+	return nil
+}
+
+// checkJobFlags returns an error if a command has a flag that a server's job doesn't support.
+func checkJobFlags(c *cobra.Command) error {
+	const useKafka = "; pass --brokers HOST:PORT instead of --server"
+	switch isSet := c.Flags().Changed; {
+	case !startsJob.MatchString(c.CommandPath()):
+		return nil
+	case isSet("events"):
+		return errors.New("a server can't read the files of --events; leave out --server")
+	case isSet("against") && c.Flag("against").Value.String() != past.CurrentRules:
+		return errors.New("a server supports only --against current" + useKafka)
+	}
+	for _, name := range []string{"truth", "label-delay", "limit-events", "alerts", "no-refit", "force"} {
+		if c.Flags().Changed(name) {
+			return errors.New("a server doesn't support --" + name + useKafka)
 		}
 	}
 	return nil

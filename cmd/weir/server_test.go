@@ -16,25 +16,32 @@ import (
 func TestMistakesOnTheCommandLineSayWhatWasMeant(t *testing.T) {
 	nowhere := vacant(t)
 	for args, want := range map[string]string{
-		"qeury":                              "did you mean query?",
-		"qeury sales --server HERE":          "did you mean query?",
-		"rules lsit --server HERE":           "did you mean list?",
-		"import udno x --server HERE":        "did you mean undo?",
-		"imports udno x --server HERE":       "did you mean undo?",
-		"connect stripe --server HERE":       "did you mean add?",
-		"inspect ordr x --server HERE":       "did you mean order?",
-		"rules --server HERE":                "missing command",
-		"topics --server HERE":               "pass --brokers HOST:PORT instead of --server",
-		"rules backtest x --server HERE":     "pass --brokers HOST:PORT instead of --server",
-		"export metrics --server HERE":       "pass --brokers HOST:PORT instead of --server",
-		"rules check x --server HERE":        "leave out --server",
-		"query sales --brokers HERE":         "pass --server URL instead of --brokers",
-		"audit --server HERE --brokers HERE": "not both",
+		"qeury":                                 "did you mean query?",
+		"qeury sales --server HERE":             "did you mean query?",
+		"rules lsit --server HERE":              "did you mean list?",
+		"import udno x --server HERE":           "did you mean undo?",
+		"imports udno x --server HERE":          "did you mean undo?",
+		"connect stripe --server HERE":          "did you mean add?",
+		"inspect ordr x --server HERE":          "did you mean order?",
+		"rules --server HERE":                   "missing command",
+		"topics --server HERE":                  "pass --brokers HOST:PORT instead of --server",
+		"rules warm x --server HERE":            "pass --brokers HOST:PORT instead of --server",
+		"model train --force --server HERE":     "support --force; pass --brokers HOST:PORT instead of --server",
+		"model train --events x --server HERE":  "leave out --server",
+		"model train --against x --server HERE": "only --against current",
+		"export metrics --server HERE":          "pass --brokers HOST:PORT instead of --server",
+		"rules check x --server HERE":           "leave out --server",
+		"query sales --brokers HERE":            "pass --server URL instead of --brokers",
+		"audit --server HERE --brokers HERE":    "not both",
 	} {
 		code, _, err := inProcess(t, strings.Fields(strings.ReplaceAll(args, "HERE", nowhere))...)
 		if code != exitUsage || !strings.Contains(err, want) {
 			t.Errorf("weir %s: got %d and %s, want %q", args, code, err, want)
 		}
+	}
+	if r := weir(t, invocation{args: []string{"model", "train", "--events", "absent.ndjson"},
+		env: []string{"WEIR_INSPECT_SERVER=" + nowhere}}); !strings.Contains(r.err, "absent.ndjson") {
+		t.Errorf("a configured server keeps --events from being read: %s", r.err)
 	}
 	if got, want := printed(t, "--version"), printed(t, "version"); got != want {
 		t.Errorf("--version prints %q, want %q", got, want)

@@ -44,6 +44,7 @@ type BacktestRequest struct {
 	To      *time.Time `json:"to,omitempty" doc:"stop before events that arrived at or after this time"`
 	Client  string     `json:"-"` // who signed in, else the address
 	Against string     `json:"against,omitempty" enum:"current" doc:"current merges the given rules into the current ones, and compares the result with the current rules alone"`
+	States  string     `json:"states,omitempty" enum:"keep,live" doc:"treats yaml as weir rules backtest does: without against, it takes nothing from the current rules. keep leaves draft and shadow rules out of the totals; live counts them, like --live"`
 
 	// Sweep, if set, makes the backtest a preview. The other fields, except for Client, are then ignored.
 	Sweep *backtest.Sweep `json:"-"`

@@ -80,6 +80,16 @@ func ParseRules(e *env.Env, files []string) (*rule.Document, error) {
 	return merged, err
 }
 
+// RulesText returns rules files as one text. A single file stays as it is, and its name is returned too.
+func RulesText(e *env.Env, files []string) (text []byte, name string, err error) {
+	if len(files) == 1 {
+		text, err = e.ReadUpTo(files[0], maxRuleFile)
+		return text, files[0], err
+	}
+	d, err := ParseRules(e, files)
+	return d.YAML(), "", err
+}
+
 func namesOf(d *rule.Document) (names []string) {
 	if d.Defaults != (rule.Defaults{}) {
 		names = append(names, "the defaults block")

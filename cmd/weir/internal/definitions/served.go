@@ -68,16 +68,22 @@ func (s served) Write(ctx context.Context, on rulebook.Book, next rulebook.Docum
 	_, data, err := inspect.Exchange(ctx, s.env, http.MethodPost, api.RevisionsPath(s.of),
 		http.Header{"If-Match": {fmt.Sprintf(`"%d"`, on.Revision)}},
 		map[string]string{"yaml": string(next.YAML()), "author": author, "comment": comment})
-	answer, invalid := inspect.Decode[struct {
-		Revision int64
-		Problems []api.RuleProblem
-	}](data)
-	var problems rule.Problems
-	for _, p := range answer.Problems { // their lines are those of the whole revision, which the user doesn't have
-		problems = append(problems, rule.Problem{Rule: p.Rule, Message: p.Message})
+	answer, invalid := inspect.Decode[struct{ Revision int64 }](data)
+	return rulebook.Book{Revision: answer.Revision}, cmp.Or(ProblemsIn(data, ""), err, invalid)
+}
+
+// ProblemsIn returns the rule.Problems in a server's response, or nil if it has none. Pass the file's name if it was
+// sent unchanged. Otherwise the lines are left out, since they refer to a text that the user doesn't have.
+func ProblemsIn(response []byte, file string) error {
+	answer, _ := inspect.Decode[struct{ Problems rule.Problems }](response)
+	if len(answer.Problems) == 0 {
+		return nil
 	}
-	if problems != nil {
-		return rulebook.Book{}, problems
+	for i := range answer.Problems {
+		p := &answer.Problems[i]
+		if p.File = file; file == "" {
+			p.Line, p.Column = 0, 0
+		}
 	}
-	return rulebook.Book{Revision: answer.Revision}, cmp.Or(err, invalid)
+	return answer.Problems
 }

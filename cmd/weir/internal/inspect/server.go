@@ -86,7 +86,7 @@ func request(ctx context.Context, e *env.Env, method, path string, header http.H
 	}
 	status, header, data, err := server.Exchange(ctx, method, path, header, body)
 	switch failed, _ := errors.AsType[*url.Error](err); {
-	case status == http.StatusCreated:
+	case status == http.StatusCreated || status == http.StatusAccepted:
 		err = nil
 	case failed != nil && failed.Op == "parse":
 		err = fmt.Errorf("inspect.server: %w (example: http://127.0.0.1:8080)", failed)

@@ -2,7 +2,6 @@ package past
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -29,6 +28,9 @@ type Backtest struct {
 
 // Run tests the rules in the files. If it is interrupted or most events are refused, it returns a report and an error.
 func (b *Backtest) Run(ctx context.Context, e *env.Env, files []string) (*backtest.Report, error) {
+	if e.AsksServer {
+		return b.runOnServer(ctx, e, files)
+	}
 	run := runOnTopics
 	if len(b.Events) > 0 { // they may find their order by a payment, as in a new installation
 		e.AssumeIntake(true)
@@ -113,11 +115,7 @@ func (b *Backtest) options(ctx context.Context, e *env.Env, files []string) (o b
 		return o, err
 	}
 	o.MaxEvents, o.MaxAlerts = b.MaxEvents, b.MaxAlerts
-	now := time.Now()
-	if o.From, err = Moment("--from", b.From, now); err == nil {
-		o.To, err = Moment("--to", b.To, now)
-	}
-	if err != nil {
+	if o.From, o.To, err = b.period(); err != nil {
 		return o, err
 	}
 	if err := b.readLabels(e, &o); err != nil {
@@ -127,30 +125,23 @@ func (b *Backtest) options(ctx context.Context, e *env.Env, files []string) (o b
 	if err != nil {
 		return o, err
 	}
+	var other *rule.Document
 	if b.Against != "" {
-		var other *rule.Document
 		if other, err = b.other(ctx, e); err != nil {
 			return o, err
 		}
-		if b.Against == CurrentRules {
-			d = other.Merge(d.WithStates(stateIn(other)))
-		}
-		if o.Against, err = rule.Compile(other); err != nil {
-			return o, err
-		}
 	}
-	o.Set, err = rule.Compile(rules.Tried(d, b.IsLive))
+	err = rules.CompileTried(&o, d, other, b.Against == CurrentRules, b.IsLive)
 	return o, err
 }
 
-// stateIn is the state that a rule has in a document; "": none.
-func stateIn(d *rule.Document) func(id string) rule.State {
-	return func(id string) rule.State {
-		if i := slices.IndexFunc(d.Rules, func(r rule.Definition) bool { return r.ID == id }); i >= 0 {
-			return d.Rules[i].State
-		}
-		return ""
+// period returns the times of --from and --to.
+func (b *Backtest) period() (from, to time.Time, err error) {
+	now := time.Now()
+	if from, err = Moment("--from", b.From, now); err == nil {
+		to, err = Moment("--to", b.To, now)
 	}
+	return from, to, err
 }
 
 // Warm fills the named features, or those of the named rules, from the events since a Moment. No names means all.

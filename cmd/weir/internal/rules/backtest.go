@@ -89,6 +89,31 @@ func Tried(d *rule.Document, live bool) *rule.Document {
 	return &c
 }
 
+// CompileTried sets the rules of a backtest, and the other ones to compare them with, which may be nil. If those are
+// the current rules, it merges d into them, as applying it would.
+func CompileTried(o *backtest.Options, d, other *rule.Document, isCurrent, live bool) (err error) {
+	if isCurrent {
+		d = other.Merge(d.WithStates(stateIn(other)))
+	}
+	if other != nil {
+		if o.Against, err = rule.Compile(other); err != nil {
+			return err
+		}
+	}
+	o.Set, err = rule.Compile(Tried(d, live))
+	return err
+}
+
+// stateIn returns a function that looks up a rule's state in a document. An unknown rule has the state "".
+func stateIn(d *rule.Document) func(id string) rule.State {
+	return func(id string) rule.State {
+		if i := slices.IndexFunc(d.Rules, func(r rule.Definition) bool { return r.ID == id }); i >= 0 {
+			return d.Rules[i].State
+		}
+		return ""
+	}
+}
+
 // Only is a document with one of its rules, as if it were live.
 func Only(d *rule.Document, id string) (*rule.Document, error) {
 	i := slices.IndexFunc(d.Rules, func(r rule.Definition) bool { return r.ID == id })

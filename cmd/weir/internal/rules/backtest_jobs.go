@@ -98,6 +98,12 @@ func compileRequest(o *backtest.Options, current *rule.Document, r api.BacktestR
 		if over, err = rule.Parse(api.SentRules, []byte(r.YAML)); err != nil {
 			return err
 		}
+		if r.States != "" {
+			if r.Against == "" {
+				current = nil
+			}
+			return CompileTried(o, over, current, current != nil, r.States == "live")
+		}
 		tried = current.Merge(over)
 	}
 	if r.ID != "" {
