@@ -407,7 +407,7 @@ func TestCostlyQuestionsSlowDownAndSaySo(t *testing.T) {
 		for ; time.Since(began) < lasts; orders++ {
 			s.set("a", orders)
 			s.set("0", time.Now())
-			time.Sleep(400 * time.Millisecond)
+			time.Sleep(600 * time.Millisecond)
 			if time.Since(began) < 20*time.Second { // until the costly ones are known
 				continue
 			}
@@ -447,7 +447,7 @@ func TestAnOccasionalScanDoesNotSlowAQuestionDown(t *testing.T) {
 			}
 			s.edit("a", func(p *stub) { p.cost = cost })
 			s.set("a", orders)
-			if time.Sleep(cost + 400*time.Millisecond); c.State(figure).Body() != orders {
+			if time.Sleep(cost + 600*time.Millisecond); c.State(figure).Body() != orders {
 				t.Fatalf("it has %v of %v orders", c.State(figure).Body(), orders)
 			}
 		}

@@ -16,8 +16,8 @@ import (
 const (
 	// gatherFor is how long a change waits for the other partitions of its transaction.
 	gatherFor = 20 * time.Millisecond
-	// roundEvery is the minimum time between two rounds of refreshes for one source.
-	roundEvery = 300 * time.Millisecond
+	// roundEvery is the minimum time between two rounds of refreshes for one source. Their CPU depends on it.
+	roundEvery = 500 * time.Millisecond
 	// responseLinger is how long a question is still answered after its last subscriber has left, and how long the keys
 	// of deleted rows are remembered. It is short, because those may have an erased id.
 	responseLinger = 5 * time.Second

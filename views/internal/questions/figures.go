@@ -68,14 +68,10 @@ func (s *Routes) withExactTops(ctx context.Context, in *metricInput, estimate *q
 func (s *Routes) figureSources(ctx context.Context, req figures.Request) (figures.Sources, func()) {
 	var reader *Reader
 	src := figures.Sources{Catalogue: s.Catalogue, Progress: s.Metrics.Progress(), Now: s.Now(),
-		AwaitsOrders: s.awaitsOrders(), Unchecked: s.unchecked()}
+		FirstOrder: sync.OnceValues(s.firstOrders), AwaitsOrders: s.awaitsOrders(), Unchecked: s.unchecked()}
 	src.Stream = func(q *query.Query) (*query.Answer, error) {
 		return s.recent.get(q, s.Catalogue.CurrentShop(), src.Progress,
 			func() (*query.Answer, error) { return query.Run(q, s.Metrics, s.Now()) })
-	}
-	src.FirstOrder = func() (*time.Time, error) {
-		overview, err := s.Overview(src.Progress)
-		return overview.Since, err
 	}
 	src.Facts = sync.OnceValues(func() (_ *figures.Reader, err error) {
 		if reader, err = s.Open(ctx); err != nil {

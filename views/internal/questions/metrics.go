@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"weir/topology/access"
@@ -254,6 +255,8 @@ type overviewCache struct {
 	mu   sync.Mutex
 	at   time.Time
 	last Overview
+
+	first atomic.Pointer[time.Time] // what firstOrders last found
 }
 
 // Overview returns the shop's currencies, its first order, and the range that a dashboard should show first.
@@ -320,11 +323,26 @@ func (s *Routes) chooseRange(out *Overview, watermark event.UnixMilli) error {
 	return nil
 }
 
-// firstOrders is the start of the first window with orders: of the longest windows, then of shorter ones in it, as far as
-// those are kept. nil: there are none.
-func (s *Routes) firstOrders() (*time.Time, error) {
+// firstOrders returns the start of the first window with orders, or nil if there are none. Every comparison needs it,
+// so it first looks only up to its last result.
+func (s *Routes) firstOrders() (first *time.Time, err error) {
+	if s.Catalogue.Get("orders") == nil {
+		return nil, nil
+	}
+	if last := s.overview.first.Load(); last != nil {
+		first, err = s.firstOrdersIn(url.Values{"to": {last.Add(time.Minute).Format(time.RFC3339)}})
+	}
+	if first == nil && err == nil {
+		first, err = s.firstOrdersIn(url.Values{})
+	}
+	s.overview.first.Store(first)
+	return first, err
+}
+
+// firstOrdersIn finds the first of the longest windows with orders in a range, and then the first of the shorter ones
+// in it, as far as those are kept.
+func (s *Routes) firstOrdersIn(params url.Values) (*time.Time, error) {
 	var first *time.Time
-	params := url.Values{}
 	for _, w := range slices.Backward(s.Catalogue.Get("orders").Windows) {
 		if w.Kind != window.Tumbling {
 			continue

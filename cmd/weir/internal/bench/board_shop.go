@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"net/url"
 	"time"
 )
@@ -65,7 +66,7 @@ type boardShop struct {
 
 func newBoardShop(ctx context.Context, server *child) (*boardShop, error) {
 	s := &boardShop{run: time.Now().UnixMilli()}
-	params := url.Values{"by": {"order_id,customer_id"}, "value": {"t=max(total)"}, "sort": {"-t"},
+	params := url.Values{"by": {"order_id,customer_id"}, "value": {"t=max(total)"}, "sort": {"-t"}, "limit": {"10000"},
 		"from": {"now-60d"}, "where": {"paid:true,delivered:true,refunded:false,disputed:false,customer_id!:(none)",
 			"currency:" + boardCurrency}}
 	answer := struct{ Rows any }{&s.stored}
@@ -75,6 +76,8 @@ func newBoardShop(ctx context.Context, server *child) (*boardShop, error) {
 	if len(s.stored) == 0 {
 		return nil, errors.New("there is no recent order to refund; use more --orders, or another --data folder")
 	}
+	// If each run began with the same customers, their fraud cases would grow, and cost more than the board.
+	rand.Shuffle(len(s.stored), func(i, j int) { s.stored[i], s.stored[j] = s.stored[j], s.stored[i] })
 	return s, nil
 }
 

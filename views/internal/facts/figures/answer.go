@@ -140,6 +140,10 @@ func (q *question) answer(ctx context.Context) (*query.Answer, error) {
 		return nil, invalid("source", "%s isn't a streaming metric; use source=facts", req.Name)
 	case q.metric == nil || req.Source == Facts:
 		return q.fromFacts(ctx)
+	case q.hasFigure && req.Source != Stream && q.compare == "" && isEstimated(q.metric.Kind):
+		if exact := q.improve(ctx, new(query.Answer)); exact != nil { // merging the sketches would be wasted
+			return exact, nil
+		}
 	}
 	stream := &streamed{question: q}
 	a, err := stream.answer()
@@ -148,7 +152,7 @@ func (q *question) answer(ctx context.Context) (*query.Answer, error) {
 	case errors.As(err, new(*query.ParamError)):
 		return q.fromFacts(ctx)
 	case err == nil && (stream.inexact || stream.rounded && q.Annotate == nil):
-		return q.improve(ctx, a), nil
+		return cmp.Or(q.improve(ctx, a), a), nil
 	case err == nil && a.Kind == metric.Ratio && isAllZero(a):
 		a.Warnings = addOnce(a.Warnings, q.gaps(ctx)...)
 	}
@@ -176,21 +180,21 @@ func (q *question) gaps(ctx context.Context) []string {
 	return r.Warnings
 }
 
-// improve returns the facts' answer if they have all that the stream counted, and otherwise the stream's estimate.
+// improve returns the facts' answer if they have all that the stream's estimate has counted, and otherwise nil.
 func (q *question) improve(ctx context.Context, estimate *query.Answer) *query.Answer {
 	if slices.ContainsFunc(q.Where, func(c facts.Condition) bool { return slices.Contains(c.Values, metric.Other) }) {
-		return estimate // only the stream knows which values it merged
+		return nil // only the stream knows which values it merged
 	}
 	r, err := q.Facts()
 	if err != nil {
-		return estimate
+		return nil
 	}
 	from := q.since(estimate)
 	if counted := estimate.Meta.Since; counted != nil {
 		from = max(from, counted.UnixMilli())
 	}
 	if !r.covers(from) {
-		return estimate
+		return nil
 	}
 	figure, asked := q.figure, facts.Query{Period: facts.Period{From: from, To: q.period.To}, Zone: q.zone}
 	if !estimate.Unsplit { // otherwise the stream lacks the labels too
@@ -201,7 +205,7 @@ func (q *question) improve(ctx context.Context, estimate *query.Answer) *query.A
 			return exact
 		}
 	}
-	return estimate
+	return nil
 }
 
 // since returns the earliest time that an answer is about.

@@ -153,7 +153,12 @@ func (r *reading) isRanked(labels map[string]string) bool {
 }
 
 func isOther(labels map[string]string) bool {
-	return slices.Contains(slices.Collect(maps.Values(labels)), metric.Other)
+	for _, value := range labels {
+		if value == metric.Other {
+			return true
+		}
+	}
+	return false
 }
 
 // recountOthers queries the distinct counts and quantiles of (other), which can't be added up. Conditions can exclude

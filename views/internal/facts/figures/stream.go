@@ -74,9 +74,13 @@ func (s *streamed) run(params url.Values, prefer []query.Series) (*query.Query, 
 	return q, &a, nil
 }
 
+func isEstimated(k metric.Kind) bool {
+	return k == metric.Distinct || k == metric.Quantiles || k == metric.Top
+}
+
 // doubts returns the reasons why the stream's answer may differ from an exact count.
 func (s *streamed) doubts(q *query.Query, a *query.Answer) (warnings []string) {
-	if a.Kind == metric.Distinct || a.Kind == metric.Quantiles || a.Kind == metric.Top {
+	if isEstimated(a.Kind) {
 		warnings = append(warnings, "These values are estimates.")
 	}
 	if a.Meta.Partial || a.Meta.Skipped > 0 {
