@@ -241,7 +241,7 @@ func (g *processor) apply(p logic.Input, r *logic.Record, s *shard) error {
 	}
 	s.open.keep()
 	s.flagHistory(p, in)
-	if g.Aliases && ev.Type == event.OrderCreated && isFromHistory(ev) {
+	if g.Aliases && (ev.Type == event.OrderCreated || ev.Type == event.PaymentCaptured) && isFromHistory(ev) {
 		reportPayments(p, ev.OrderID, row)
 	}
 	if err := s.retire(g, p, r.Key, s.out.deleted, row); err != nil {

@@ -3,6 +3,7 @@ package orders
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/cespare/xxhash/v2"
 
@@ -141,10 +142,21 @@ func reportPayments(p logic.Partition, orderID string, row *table.Order) {
 			if event.Type(e.Type) == event.PaymentCaptured && !e.Moved && e.Reference != "" && isFromProcessor(e) {
 				payment := event.Event{Type: event.PaymentCaptured, PaymentID: e.Reference}
 				r := &table.Reference{OrderId: orderID, AtMs: e.AtMs, Indirect: true, Follows: true}
+				r.Named = isConfirmed(o, e)
 				p.Emit(topology.References, payment.Key(), mustEncode(r.MarshalVT()), nil)
 			}
 		}
 	}
+}
+
+// isConfirmed reports whether the order's shop has reported a provider's capture too, with the same amount and within a
+// minute. That is as good as naming the payment.
+func isConfirmed(o *table.Order, capture *table.Entry) bool {
+	return slices.ContainsFunc(o.Entries, func(e *table.Entry) bool {
+		apart := event.UnixMilli(e.AtMs).Time().Sub(event.UnixMilli(capture.AtMs).Time()).Abs()
+		return e.Type == capture.Type && processorOf(e) == provider.NameOf(capture.EventId) && apart <= time.Minute &&
+			e.AmountMinor == capture.AmountMinor && e.Currency == capture.Currency
+	})
 }
 
 // handOver sends a moved entry to its payment's row in the aliases group, after the order that the release names.

@@ -119,16 +119,25 @@ func TestAHistoryTakesAPaymentOutOfTheWrongOrder(t *testing.T) {
 		value, _ := r.MarshalVT() // an error shows as a dead letter
 		misplaced = append(misplaced, sim.Record{Topic: topology.References, Key: "merchant_reference:#1", Value: value})
 	}
-	sources := []source{shopifySource("manual", "x"),
-		wooSource(provider.Store{Name: "a", Sites: []string{"a"}}, "601", "stripe", "pi_1"),
-		{webhooks: []webhook{fromStripe(2, "charge.succeeded", `"captured":true,"amount_captured":5000`, "")}}}
+	stripe := func(members string) source {
+		return source{webhooks: []webhook{fromStripe(2, "charge.succeeded",
+			`"captured":true,"amount_captured":5000,`+members, "")}}
+	}
+	store, other := provider.Store{Name: "a", Sites: []string{"a"}}, shopifySource("stripe", "y")
+	other.webhooks[0].body = strings.NewReplacer(`"id":7`, `"id":9`, `"id":8`, `"id":10`).Replace(other.webhooks[0].body)
 	const paid = "50.00 ordered, 5000 captured, 0 refunded"
-	for seed := range uint64(2) {
-		got := connectInTurn(t, sources, seed, misplaced...)
-		if !maps.Equal(got, map[string]string{"7": paid, "601": paid}) {
-			t.Errorf("with %s first: got %q, want each order paid once", sources[0].webhooks[0].sender, got)
+	for right, sources := range map[string][]source{
+		"601": {wooSource(store, "601", "stripe", "pi_1"), stripe(`"metadata":{}`)},
+		"9":   {other, stripe(`"metadata":{"order_id":"9"}`)}, // the store doesn't name the payment
+	} {
+		sources = append(sources, shopifySource("manual", "x"))
+		for seed := range uint64(2) {
+			got := connectInTurn(t, sources, seed, misplaced...)
+			if !maps.Equal(got, map[string]string{"7": paid, right: paid}) {
+				t.Errorf("seed %d: got %q, want 7 and %s paid once", seed, got, right)
+			}
+			slices.Reverse(sources)
 		}
-		slices.Reverse(sources)
 	}
 }
 
