@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"net/http"
 	"path/filepath"
@@ -8,6 +9,7 @@ import (
 	"testing"
 
 	"weir/topology/testkit/clickhousetest"
+	"weir/views/live/livetest"
 )
 
 func TestLiveWorkGoesOnWithoutClickHouseOrItsSink(t *testing.T) {
@@ -26,6 +28,23 @@ func TestLiveWorkGoesOnWithoutClickHouseOrItsSink(t *testing.T) {
 	server := startServe(t, config)
 	server.ready()
 	orders := 0
+	const count = "/v1/facts/orders?value=n=count"
+	wall := &livetest.Client{Server: server.api}
+	if err := errors.Join(wall.Connect(), wall.Follow(count)); err != nil {
+		t.Fatal(err)
+	}
+	defer wall.Close()
+	wallShows := func(n int, isOutdated bool) {
+		t.Helper()
+		server.eventually("a followed count", func() string {
+			s := wall.State(count)
+			if body := fmt.Sprint(s.Body()); !strings.Contains(body, fmt.Sprintf("n:%d]", n)) ||
+				s.OutdatedSince.IsZero() == isOutdated {
+				return fmt.Sprintf("%s, as of %v", body, s.OutdatedSince)
+			}
+			return ""
+		})
+	}
 	worksLive := func(name string) {
 		t.Helper()
 		orders++
@@ -60,6 +79,7 @@ func TestLiveWorkGoesOnWithoutClickHouseOrItsSink(t *testing.T) {
 		server.awaitAnswer("", "/v1/orders", fmt.Sprintf(`"total":%d,.*"partial":false`, orders))
 		server.awaitAnswer("", "/v1/entities/card/f-1/links", fmt.Sprintf(`"orders_total":%d,`, orders))
 		server.awaitAnswer("", "/metrics", `weir_fault\{cause="clickhouse".*\} 0`)
+		wallShows(orders, false)
 		return server.awaitAnswer("", "/v1/cases", `"id":"(k-[^"]+)".*"partial":false`)
 	}
 	isRefused := func(method, path, body string) {
@@ -87,6 +107,7 @@ func TestLiveWorkGoesOnWithoutClickHouseOrItsSink(t *testing.T) {
 	const confirm = `{"action":"confirm","author":"ann"}`
 	isRefused(http.MethodPost, "/v1/cases/"+id+"/decisions", confirm)
 	hasFault("lacks the latest orders")
+	wallShows(1, true)
 	for _, path := range []string{"orders", "facts", "cases", "entities/card/f-1/links"} {
 		server.awaitAnswer("", "/v1/"+path, `"partial":true`)
 	}
@@ -95,6 +116,8 @@ func TestLiveWorkGoesOnWithoutClickHouseOrItsSink(t *testing.T) {
 	if got := server.decideCases("/"+recovers()+"/decisions", "", confirm, http.StatusOK); got.Alerts != orders {
 		t.Errorf("the decision covers %d of the card's %d alerts", got.Alerts, orders)
 	}
+	worksLive("c")
+	wallShows(orders, false)
 	server.watchesFigures("")
 	if log := server.log.String(); strings.Contains(log, "yielding") || strings.Contains(log, "task failed") {
 		t.Errorf("the server gave up the lead, or a task failed:\n%s", log)

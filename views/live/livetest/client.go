@@ -38,7 +38,7 @@ type subscription struct {
 	State
 }
 
-// State is what a client has of one subscription.
+// State is the client's copy of one subscription.
 type State struct {
 	Status        int // of the route's response or the refusal; 0 until there is one on this connection
 	IsRefused     bool
@@ -136,7 +136,7 @@ func (c *Client) subscribe(id int) error {
 	return errors.Join(err, c.ws.WriteJSON(f))
 }
 
-// State returns a copy of what the client has of a request that it follows.
+// State returns the current state of a followed request.
 func (c *Client) State(request string) State {
 	c.mu.Lock()
 	defer c.mu.Unlock()
