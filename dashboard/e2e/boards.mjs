@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { accessible, agrees, close, fits, mock, open, openIn, shows, text, tile } from './browser.mjs'
+import { until } from './shop.mjs'
 
 // The shop's first day is complete, so these hours don't change.
 const HOURS = 'from=2026-03-02T18:00:00Z&to=2026-03-03T00:00:00Z'
@@ -118,6 +119,35 @@ export function boards(at) {
     await close(wall)
     await close(page)
     await send('DELETE', '/v1/boards/' + id)
+  })
+
+  test('stuck orders, and the lists of Home and Delivery, can be added to a board', async () => {
+    const { browser, shop } = at()
+    const { rule, title, alerts } = await until('a stuck order', async () => (await shop.get('/v1/findings')).findings[0])
+    await send('PUT', '/v1/boards/ops', JSON.stringify({ title: 'Operations', panels: [] }))
+    const page = await open(browser, null, { author: 'ana' })
+    for (const [path, name] of [['/inbox?show=stuck'], ['/inbox?show=stuck&rule=' + rule],
+      ['/reports/delivery', 'Between stages'], ['/', 'Newest open cases'], ['/', 'Payments that succeed']]) {
+      await page.goto(shop.url + path)
+      if (!name) await page.waitForSelector('.alert-table')
+      await page.click(name ? `[aria-label="Add to board: ${name}"]` : 'header :text("Add to board")')
+      await page.selectOption('dialog [aria-label=Board]', 'ops')
+      await page.click('dialog .pri')
+      await shows(page, 'the notice', NOTICE, /^Added .* to Operations$/)
+    }
+    await page.click('.toast :text("Show")')
+    await shows(page, 'the board', TITLES,
+      `Stuck orders,${title},Between stages,Newest open cases,Payment success by country and method`)
+    const count = selector => `document.querySelectorAll('.board-cell${selector}').length`
+    await shows(page, 'a row for each rule', count(':first-child .item'), (await shop.get('/v1/findings')).findings.length)
+    await shows(page, 'the orders of one rule', count(':nth-child(2) tbody tr'), Math.min(25, alerts))
+    await shows(page, 'the stages', count(' .waits li'), 4)
+    await page.waitForSelector('.board-rows li')
+    assert.deepEqual(await accessible(page, 'the lists'), [])
+    await page.setViewportSize({ width: 360, height: 780 })
+    await fits(page, 'the lists on a phone')
+    await close(page)
+    await send('DELETE', '/v1/boards/ops')
   })
 
   test('team panels are on Overview, follow its range, and can be removed and restored', async () => {

@@ -42,7 +42,7 @@ type boardBody struct {
 // boardPanel is a figure or a list on a board. Its figure needn't exist, or removing a metric would freeze the board.
 type boardPanel struct {
 	ID     string `json:"id" pattern:"^(team:)?[a-z][a-z0-9_-]{0,63}$" doc:"on Overview, team:ID is a team panel"`
-	Show   string `json:"show" enum:"number,chart,table,funnel,orders,cases,incidents,report"`
+	Show   string `json:"show" enum:"number,chart,table,funnel,orders,cases,incidents,stuck,report"`
 	Width  int    `json:"width" minimum:"2" maximum:"12" doc:"in twelfths of the page"`
 	Height int    `json:"height" minimum:"2" maximum:"12" doc:"in rows; a number needs two"`
 	Title  string `json:"title,omitempty" maxLength:"80" doc:"by default, that of the figure or list"`
@@ -63,6 +63,7 @@ var listParameters = map[string][]string{
 	"orders":    {"state", "risk_status", "outcome", "sort", "source", "table", "time", "metric"},
 	"cases":     {"status", "severity", "rule", "typology", "sort"},
 	"incidents": {"status", "monitor"},
+	"stuck":     {"rule"},
 	"report":    {"table"},
 }
 

@@ -98,6 +98,7 @@ func TestBoardsAreAddedChangedAndDeleted(t *testing.T) {
 		t.Fatalf("got %+v, want Overview, led by Sales", first)
 	}
 	panels := []boardPanel{number("a", "total>=100", "customer!:(none)", "coupon:a%2Cb"),
+		{ID: "late", Show: "stuck", Query: "rule=paid_not_shipped", Width: 6, Height: 5},
 		{ID: "b", Show: "orders", Title: `Held: "<b>" #1`, Query: "risk_status=held&sort=-total", Width: 6, Height: 5}}
 	s.put(200, board{ID: "ops", Version: "0", Title: "Operations", Panels: panels})
 	s.put(200, board{ID: "overview", Version: first.Version, Title: "Shop"})

@@ -23,7 +23,7 @@ import { Preview, useWide } from './preview.js'
 import { MAX_ROWS, PAGE, SORTS, type Shown, TABS, type Tab, useCases, useStillRows, viewOf } from './queue.js'
 import { Group, Row, focusRow, groupsOf } from './rows.js'
 import { Kinds, OpenIncidents, PastIncidents, Rest, Suggestions } from './sections.js'
-import { Stuck } from './stuck.js'
+import { AddStuck, Stuck } from './stuck.js'
 import { previousVisit, recordVisit } from './visit.js'
 
 /** The selected cases. With `all`, it is every case that matches, including those beyond the rows. */
@@ -177,6 +177,7 @@ export function Inbox() {
             <AddToBoard name="Cases" of={{ show: 'cases', query: query({ ...filter, sort }) }} />
           )}
           {kind === 'incidents' && <AddToBoard of={{ show: 'incidents', title: 'Incidents', query: 'status=all' }} />}
+          {kind === 'stuck' && <AddStuck />}
         </header>
         <div class="cases-tabs">
           <Kinds current={kind} />

@@ -2,28 +2,19 @@
 import { useEffect, useState } from 'preact/hooks'
 import type * as api from 'weir/api'
 import { query } from '../../api.js'
-import * as f from '../../format.js'
 import { h } from '../../html.js'
 import { Icon } from '../../icons.js'
 import { tell } from '../../notice.js'
 import { Asked, Dialog, State, sentenceOf } from '../../parts.js'
 import { route } from '../../router.js'
-import { plural } from '../../say.js'
 import { hasRole } from '../../session.js'
 import { changes, send } from '../../ui/cases/decide.js'
 import { hasCases, stuck } from '../../ui/inbox.js'
-import { Item } from '../../ui/items.js'
-import { MatchList, WAITING } from '../../ui/matches.js'
+import { MatchList } from '../../ui/matches.js'
+import { AddToBoard } from '../../ui/metric/addtoboard.js'
+import { StuckSummary, countOf, filterOf, stuckLink } from '../../ui/stuck.js'
 
 const MAX_EXPORTED = 500 // the limit of GET /v1/alerts
-
-/** This rule's title sounds like all orders that wait to be shipped, but it only finds the late ones. */
-const LATE_DISPATCH = 'paid_not_shipped'
-
-const filterOf = (row: api.RuleFindings) => ({ rule: row.rule, ...WAITING, sort: 'risk' })
-
-const countOf = (row: api.RuleFindings) =>
-  row.orders ? plural(row.orders, 'order') : plural(row.alerts, 'match', 'matches')
 
 /** Returns a row for each rule that has found something. It reloads them at once, and after each decision. */
 export function useStuck() {
@@ -31,10 +22,18 @@ export function useStuck() {
   return stuck.value.data?.findings ?? []
 }
 
+const chosenOf = (all: api.RuleFindings[] = []) => all.find(row => row.rule === route.value.params.get('rule'))
+
+/** The button that adds to a board what Stuck shows. */
+export function AddStuck() {
+  const { rule, title } = chosenOf(stuck.value.data?.findings) ?? {}
+  return <AddToBoard of={{ show: 'stuck', title, query: query({ rule }) }} />
+}
+
 /** Lists the orders of each rule, or of the one in the address. */
 export function Stuck() {
   const all = useStuck()
-  const chosen = all.find(row => row.rule === route.value.params.get('rule'))
+  const chosen = chosenOf(all)
   const shown = chosen ? [chosen] : all
   const size = shown.length > 1 ? 20 : 50
   return (
@@ -65,17 +64,8 @@ export function Stuck() {
 export function StuckItem({ of: row, isListed }: { of: api.RuleFindings; isListed?: boolean }) {
   // A copy, so that the dialog closes only what the user saw.
   const [closing, setClosing] = useState<api.RuleFindings | null>(null)
-  const leftOut = !row.money?.unknown && row.money?.orders_left_out
-  const href = '/inbox?' + query({ show: 'stuck', rule: row.rule })
   return (
-    <Item
-      severity={row.severity}
-      title={`${row.title}: ${countOf(row)}${row.rule === LATE_DISPATCH ? ' overdue' : ''}`}
-      href={href}
-      text={sentenceOf(row.reason)}
-      figure={f.exact(row.money)}
-      note={`since ${f.stamp(Date.parse(row.oldest), 0)}${leftOut ? ', without ' + plural(leftOut, 'order') : ''}`}
-    >
+    <StuckSummary of={row}>
       {isListed ? (
         <a
           class="btn s"
@@ -87,7 +77,7 @@ export function StuckItem({ of: row, isListed }: { of: api.RuleFindings; isListe
           <span class="sr">: {row.title}</span>
         </a>
       ) : (
-        <a class="btn s" href={href}>
+        <a class="btn s" href={stuckLink(row.rule)}>
           Show orders<span class="sr">: {row.title}</span>
         </a>
       )}
@@ -97,7 +87,7 @@ export function StuckItem({ of: row, isListed }: { of: api.RuleFindings; isListe
         </button>
       )}
       {closing && <CloseAll row={closing} onClose={() => setClosing(null)} />}
-    </Item>
+    </StuckSummary>
   )
 }
 

@@ -15,6 +15,7 @@ import type { Subject } from '../../ui/definition.js'
 import { SALES, isOffered, shown, titleOf } from '../../ui/figures.js'
 import { openIncidents } from '../../ui/inbox.js'
 import { IncidentHistory } from '../../ui/items.js'
+import { AddToBoard } from '../../ui/metric/addtoboard.js'
 import { Listing } from '../../ui/listing.js'
 import { NoReceiver, Preview, conditionOf, periodWords, spanWord, subjectOf, usePreview } from '../../ui/monitor.js'
 import { TOPICS, isDetail, topicOf } from '../../ui/topics.js'
@@ -181,6 +182,10 @@ function One({ id }: { id: string }) {
         <span class="sp"></span>
         {m && !d.edited && hasRole('analyst') && (
           <>
+            <AddToBoard
+              name="Its incidents"
+              of={{ show: 'incidents', title: m.title, query: 'status=all&monitor=' + id }}
+            />
             <button class="btn" onClick={() => d.put('', withPause(d.text, !m.paused))}>
               {m.paused ? 'Resume monitor' : 'Pause monitor'}
             </button>

@@ -1,18 +1,21 @@
-// The lists on a board: orders, cases and incidents.
+// The lists on a board: orders, cases, incidents and stuck orders.
 import type * as api from 'weir/api'
 import { query, useLive } from '../../api.js'
 import * as f from '../../format.js'
-import { h } from '../../html.js'
+import { Fragment, h } from '../../html.js'
 import { Asked, Panel, State } from '../../parts.js'
 import { plural } from '../../say.js'
 import { CALM, OrderFeed } from '../../ui/feed.js'
+import { hasCases, stuck } from '../../ui/inbox.js'
 import { CaseItem, IncidentItem } from '../../ui/items.js'
+import { MatchList } from '../../ui/matches.js'
 import { iso, watermarkOf } from '../../ui/metric/load.js'
 import { periodOf } from '../../ui/metric/period.js'
 import { columnsOf, combine, filtersOf } from '../../ui/metric/pin.js'
 import type { Pin } from '../../ui/metric/pin.js'
 import { fieldOf, whereParam } from '../../ui/metric/view.js'
 import { Warnings } from '../../ui/notes.js'
+import { StuckSummary, filterOf, stuckLink } from '../../ui/stuck.js'
 import type { FigureProps } from './props.js'
 
 /** Every size of panel asks for as many rows, so that all viewers share one query. */
@@ -87,4 +90,33 @@ function Items({ panel: { show, query: search = '' }, frame, view }: Props) {
   )
 }
 
-export const List = (props: Props) => (props.panel.show === 'orders' ? <Orders {...props} /> : <Items {...props} />)
+/** Shows a row for each rule that has found stuck orders, or one rule with its orders. */
+function Stuck({ panel, frame, view }: Props) {
+  const rule = new URLSearchParams(panel.query).get('rule')
+  const list = stuck.value.data
+  const rows = list?.findings.filter(row => !rule || row.rule === rule) ?? []
+  const all = <All href={stuckLink(rule)}>Show all</All>
+  return (
+    <Panel {...frame} controls={all} strip={<Warnings of={[combine([], view.where, []).note]} />}>
+      <Asked of={hasCases.value ? stuck.value : { data: true }}>
+        {rows.length ? (
+          <>
+            <ul class="board-items">
+              {rows.map(row => (
+                <StuckSummary key={row.rule} of={row} />
+              ))}
+            </ul>
+            {rule && <MatchList filter={filterOf(rows[0])} size={LIMIT} />}
+          </>
+        ) : (
+          <State icon="check" title={list?.meta.partial ? 'None so far' : 'No stuck orders'} />
+        )}
+      </Asked>
+    </Panel>
+  )
+}
+
+export function List(props: Props) {
+  const { show } = props.panel
+  return show === 'orders' ? <Orders {...props} /> : show === 'stuck' ? <Stuck {...props} /> : <Items {...props} />
+}

@@ -7,7 +7,9 @@ import { Icon } from '../../icons.js'
 import { Asked, Panel } from '../../parts.js'
 import { shop } from '../../shop.js'
 import { catalogue } from '../../store.js'
+import { AddToBoard } from '../../ui/metric/addtoboard.js'
 import { Behind } from '../../ui/notes.js'
+import { BETWEEN } from './declarations.js'
 
 const WAITS = [
   { name: 'unpaid', word: 'Not paid', icon: 'card', where: 'paid:false,dispatched:false', needs: ['payments'] },
@@ -75,9 +77,10 @@ export function Between({ where }: { where: string[] }) {
   return (
     <Panel
       id="p-between"
-      title="Between stages"
+      title={BETWEEN.title}
       what="orders of any date, late or not"
       span={12}
+      controls={<AddToBoard name={BETWEEN.title} of={{ ...BETWEEN, where }} />}
       footer={warnings.join(' ')}
       of={[{ ready: !!answer.data }]}
       table={table}

@@ -34,6 +34,9 @@ export interface Report {
   without: Partial<Record<Need, string>>
 }
 
+/** The panel that shows the orders between stages on a board. */
+export const BETWEEN = { show: 'report', title: 'Between stages', query: 'table=between', range: 'all' } as const
+
 const PLACES = { Country: 'country', Region: 'region' }
 
 export const REPORTS: Record<string, Report> = {

@@ -6,7 +6,7 @@ import { lazy } from '../../ui/lazy.js'
 import type { Catalogue } from '../../ui/metric/load.js'
 import { combine, filtersOf } from '../../ui/metric/pin.js'
 import type { Pin } from '../../ui/metric/pin.js'
-import { fieldsOf } from '../../ui/metric/view.js'
+import { fieldsOf, whereParam } from '../../ui/metric/view.js'
 import type { View } from '../../ui/metric/view.js'
 import { Warnings } from '../../ui/notes.js'
 import { REPORTS } from './declarations.js'
@@ -14,6 +14,7 @@ import { available, useHas } from './measures.js'
 import { Statement, bridge, useTotals } from './totals.js'
 import type { Scope } from './values.js'
 
+const Between = lazy(() => import('./between.js').then(m => m.Between))
 const Cohorts = lazy(() => import('./cohorts.js').then(m => m.Cohorts))
 const SplitTable = lazy(() => import('./split.js').then(m => m.SplitTable))
 
@@ -37,7 +38,7 @@ export function PinnedTable({ panel, view, catalogue, frame }: Props) {
   const split = Object.values(REPORTS)
     .flatMap(report => report.splits)
     .find(one => one.id === name)
-  const lead = split?.columns[0] ?? { statement: 'gross_sales', cohorts: 'buying_customers' }[name ?? '']
+  const lead = split?.columns[0] ?? { statement: 'gross_sales', cohorts: 'buying_customers', between: 'orders' }[name ?? '']
   const isKnown = received.data && lead && available([lead], has).length > 0
   const figures = isKnown && split ? available(split.columns, has).map(m => figureOf(m.figure)!) : []
   const fields = (figures[0]?.fields ?? fieldsOf(view.metric)).filter(f => figures.every(one => one.fields.includes(f)))
@@ -57,6 +58,8 @@ export function PinnedTable({ panel, view, catalogue, frame }: Props) {
         <SplitTable scope={scope} split={{ ...split, by }} said={[]} />
       ) : name === 'cohorts' ? (
         <Cohorts scope={scope} said={[]} />
+      ) : name === 'between' ? (
+        <Between where={whereParam(where)} />
       ) : (
         <Sum scope={scope} />
       )}

@@ -10,21 +10,28 @@ import { plural } from '../../say.js'
 import { present } from '../../store.js'
 import { Totals, caseMoney } from '../../ui/cases/money.js'
 import { CALM, useArrivals, useHeld } from '../../ui/feed.js'
+import { AddToBoard } from '../../ui/metric/addtoboard.js'
+
+const TITLE = 'Newest open cases'
+const NEWEST = 'status=open&sort=newest'
 
 const idOf = (c: api.CaseSummary) => c.id
 
 export function OpenCases() {
-  const asked = useLive('/v1/cases?status=open&sort=newest&limit=3', CALM)
+  const asked = useLive(`/v1/cases?${NEWEST}&limit=3`, CALM)
   const list: api.CaseList | null = asked.data
   const { rows, hold } = useHeld(list?.cases ?? [], idOf)
   const entrance = useArrivals(list?.cases.map(idOf))
   const link = (
-    <a class="link sm" href="/cases">
-      {list?.total ? `${plural(list.total, 'case needs', 'cases need')} a decision` : 'All cases'}
-    </a>
+    <>
+      <a class="link sm" href="/cases">
+        {list?.total ? `${plural(list.total, 'case needs', 'cases need')} a decision` : 'All cases'}
+      </a>
+      <AddToBoard name={TITLE} of={{ show: 'cases', title: TITLE, query: NEWEST }} />
+    </>
   )
   return (
-    <Panel id="p-cases" title="Newest open cases" span={12} controls={link}>
+    <Panel id="p-cases" title={TITLE} span={12} controls={link}>
       <div {...hold}>
         <Asked of={asked} height={96}>
           {list && rows.length > 0 ? (

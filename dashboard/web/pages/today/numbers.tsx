@@ -1,7 +1,7 @@
 // The day in numbers, beside its normal range and earlier days, and payment success by country and method.
 import type * as api from 'weir/api'
 import * as f from '../../format.js'
-import { h } from '../../html.js'
+import { Fragment, h } from '../../html.js'
 import { AsOf, Asked, Panel, State } from '../../parts.js'
 import { plural } from '../../say.js'
 import { exploreLink, ordersLink } from '../../links.js'
@@ -130,7 +130,8 @@ function largest(series: api.Answer['series'], label: string, failing: api.Incid
 export function Matrix({ day, incidents }: { day: Day; incidents: api.Incident[] }) {
   const failing = incidents.filter(i => i.kind === 'failing')
   const range = failing.length ? { from: failing[0].since } : soFar(day)
-  const { asked, answer } = useMetric(SUCCESS, { window: 'all', ...range, by: 'country,method' })
+  const by = ['country', 'method']
+  const { asked, answer } = useMetric(SUCCESS, { window: 'all', ...range, by: by.join() })
   const all = answer?.series.filter(s => s.points[0]?.value != null) ?? []
   const series = all.filter(s => isNamed(s.labels.country) && isNamed(s.labels.method))
   const methods = largest(series, 'method', failing, MAX_METHODS)
@@ -154,9 +155,12 @@ export function Matrix({ day, incidents }: { day: Day; incidents: api.Incident[]
       what={failing.length ? `since ${timeOn(day, Date.parse(range.from))}` : 'by country and method'}
       span={5}
       controls={
-        <a class="link sm" href={exploreLink({ metric: SUCCESS, by: ['country', 'method'], ...range })}>
-          Show all
-        </a>
+        <>
+          <a class="link sm" href={exploreLink({ metric: SUCCESS, by, ...range })}>
+            Show all
+          </a>
+          <AddToBoard name="Payments that succeed" of={{ show: 'table', metric: SUCCESS, by, range: 'today' }} />
+        </>
       }
     >
       <Asked of={asked}>

@@ -14,6 +14,7 @@ import { OrderFeed } from '../../ui/feed.js'
 import { hasCases, openIncidents } from '../../ui/inbox.js'
 import { Heading, IncidentItem, isOfConnection } from '../../ui/items.js'
 import { lazy } from '../../ui/lazy.js'
+import { AddToBoard } from '../../ui/metric/addtoboard.js'
 import { hasRole } from '../../session.js'
 import { shop } from '../../shop.js'
 import { useHealth } from '../../ui/health.js'
@@ -126,9 +127,12 @@ function Report(props: { day: Day; list: api.IncidentList | null; resolved: api.
   const { labels = [] } = metricOf(SUCCESS) ?? {}
   const matrix = shop.value.payments && labels.includes('country') && labels.includes('method')
   const allOrders = (
-    <a class="link sm" href="/orders">
-      All orders
-    </a>
+    <>
+      <a class="link sm" href="/orders">
+        All orders
+      </a>
+      <AddToBoard name="Newest orders" of={{ show: 'orders', title: 'Newest orders' }} />
+    </>
   )
   return (
     <>

@@ -45,6 +45,7 @@ const LISTS: Pin[] = [
   { show: 'orders', title: 'Held orders', query: 'state=outstanding&risk_status=held', range: 'all' },
   { show: 'cases', title: 'Open cases', query: 'status=open&sort=severity' },
   { show: 'incidents', title: 'Incidents', query: 'status=all' },
+  { show: 'stuck' },
   { show: 'funnel', title: 'Funnel' },
 ]
 
@@ -232,7 +233,7 @@ export function PanelDialog({ pin, board, tables = [], onClose }: Props) {
               )}
             </div>
           )}
-          {!/cases|incidents|report/.test(show) && (
+          {!/cases|incidents|stuck|report/.test(show) && (
             <Choice label="Range" value={draft.range ?? ''} onPick={range => edit({ range: range || undefined })}>
               <option value="">The board’s range</option>
               {RANGES.map(r => (

@@ -15,6 +15,7 @@ const LISTS: Record<string, string> = {
   orders: 'Orders',
   cases: 'Cases',
   incidents: 'Incidents',
+  stuck: 'Stuck orders',
   report: 'Report',
 }
 
