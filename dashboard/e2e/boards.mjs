@@ -183,6 +183,38 @@ export function boards(at) {
     await send('DELETE', '/v1/boards/overview')
   })
 
+  test('dragging across a chart zooms the board, and Back undoes it', async () => {
+    const { browser, shop } = at(), page = await open(browser, `${shop.url}/overview?${HOURS}&step=1h`)
+    const RANGE = `['from', 'to'].map(end => new URLSearchParams(location.search).get(end).slice(11, 16)).join()`
+    const chart = page.locator('[data-panel=revenue] .band-chart')
+    /** Drags between two shares of the plot's width. */
+    async function drag(...shares) {
+      const { x, y, width } = await chart.locator('.band-axis').first().evaluate(e => e.getBoundingClientRect().toJSON())
+      await page.mouse.move(x + shares[0] * width, y - 20)
+      await page.mouse.down()
+      await page.mouse.move(x + shares[1] * width, y - 20)
+      await page.waitForSelector('.band-selection')
+      await page.mouse.up()
+    }
+    await drag(1.5 / 6, 3.5 / 6)
+    await shows(page, 'the range', RANGE, '19:00,22:00')
+    await shows(page, 'its sales', tile('Sales'),
+      euros(await sum('total_sales', 'from=2026-03-02T19:00:00Z&to=2026-03-02T22:00:00Z')))
+    await page.waitForSelector('[data-panel=top]:has(h2:text("by category")) .board-rows li')
+    const back = async () => {
+      await page.goBack()
+      await shows(page, 'the earlier range', RANGE, '18:00,00:00')
+      await chart.and(page.locator('[aria-label*="18:00"]')).waitFor()
+    }
+    await back()
+    await drag(1.5 / 6, -0.2)
+    await shows(page, 'a drag to the left, and out of the chart', RANGE, '18:00,20:00')
+    await back()
+    for (const key of ['End', 'Shift+ArrowLeft', 'Enter']) await chart.press(key)
+    await shows(page, 'a selection by keys', RANGE, '22:00,00:00')
+    await close(page)
+  })
+
   test('a mark and a monthly goal are set on a chart, and show on other pages', async () => {
     const { browser, shop } = at(), page = await open(browser, `${shop.url}/overview?${HOURS}`, { author: 'ana' })
     const tool = async word => {

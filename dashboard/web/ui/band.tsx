@@ -42,7 +42,7 @@ export interface BandProps {
   /** Shades the area under the line. */
   filled?: boolean
   compact?: boolean
-  /** Called with the bounds of the window that the user chose, in milliseconds. */
+  /** Called with the bounds of the windows that the user clicked or dragged across, in milliseconds. */
   onPick?: (from: number, to: number) => void
 }
 
@@ -109,6 +109,8 @@ const area = (list: ([upper: XY, lower: XY] | null)[]) =>
 export function BandChart(props: BandProps) {
   const [root, [width, height]] = useSize() as [{ current: HTMLDivElement | null }, number[]]
   const [at, point] = useState<number | null>(null)
+  // The slot at which a selection began. It ends at the current one.
+  const [anchor, setAnchor] = useState<number | null>(null)
   const { points, onPick } = props
   const now = Date.parse((fresh.peek() as { meta?: { watermark: string } }).meta?.watermark ?? '') || Date.now()
   const first = ms(props.from ?? points[0]?.start ?? 0)
@@ -119,19 +121,35 @@ export function BandChart(props: BandProps) {
   const start = chosen?.covers ?? chosen?.start ?? 0
   const rows = chosen ? describe(chosen, props, now) : []
 
-  const hover = (e: PointerEvent) => {
+  const [head, tail] = [Math.min, Math.max].map(pick => chosen && slots[pick(at!, anchor ?? at!)])
+
+  const slotAt = (e: PointerEvent) => {
     const box = root.current!.getBoundingClientRect()
     const x = ((e.clientX - box.x) * width) / box.width // a wall screen is zoomed
     const i = slots.findIndex(s => frame.x(s.end) > x)
-    point(i < 0 ? slots.length - 1 : i)
+    return i < 0 ? slots.length - 1 : i
   }
-  const pick = () => chosen && chosen.start < now && onPick?.(start, chosen.end)
+  // A finger drags to read the values, so it doesn't select.
+  const grab = (e: PointerEvent) => {
+    if (!onPick || e.button || e.pointerType === 'touch') return
+    root.current!.setPointerCapture(e.pointerId)
+    move(slotAt(e), slotAt(e))
+  }
+  const move = (to: number | null, from: number | null = null) => {
+    point(to)
+    setAnchor(from)
+  }
+  const pick = () => {
+    setAnchor(null)
+    if (head && tail && head.start < now) onPick?.(head.covers ?? head.start, tail.end)
+  }
   const press = (e: KeyboardEvent) => {
     const by = { ArrowLeft: -1, ArrowRight: 1, PageUp: -10, PageDown: 10, Home: -MAX_SLOTS, End: MAX_SLOTS }[e.key]
     const newest = slots.filter(s => s.start < now).length - 1
-    if (by) point(Math.max(0, Math.min(slots.length - 1, at == null ? newest : at + by)))
+    const from = onPick && e.shiftKey ? (anchor ?? at) : null
+    if (by) move(Math.max(0, Math.min(slots.length - 1, at == null ? newest : at + by)), from)
     else if (e.key === 'Enter') pick()
-    else if (e.key === 'Escape' && chosen) point(null)
+    else if (e.key === 'Escape' && chosen) move(null)
     else return
     e.preventDefault()
   }
@@ -145,14 +163,21 @@ export function BandChart(props: BandProps) {
         tabIndex={0}
         role="img"
         aria-label={props.label}
-        aria-description="Use the arrow keys to move."
-        onPointerMove={hover}
-        onPointerLeave={() => point(null)}
-        onBlur={() => point(null)}
+        aria-description={`Use the arrow keys to move${onPick ? ', Shift to select, and Enter to open' : ''}.`}
+        onPointerDown={grab}
+        onPointerMove={e => point(slotAt(e))}
+        onPointerLeave={() => move(null)}
+        onBlur={() => move(null)}
         onClick={pick}
         onKeyDown={press}
       >
         {width > 0 && slots.length > 0 && <Plot {...props} slots={slots} frame={frame} now={now} />}
+        {head && tail && head !== tail && (
+          <div
+            class="band-selection"
+            style={{ inset: `${frame.top}px ${width - frame.x(tail.end)}px ${BOTTOM}px ${frame.x(head.start)}px` }}
+          />
+        )}
         {chosen && (
           <>
             <div class="cross-l" style={{ left: middle + 'px', top: frame.top + 'px', bottom: BOTTOM + 'px' }} />

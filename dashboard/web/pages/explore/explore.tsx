@@ -57,7 +57,6 @@ const categoryNote = ({ metric: { table = 'items' }, where }: View) =>
 function One({ view, catalogue, canSplit }: { view: View; catalogue: Catalogue; canSplit: boolean }) {
   const { metric } = view
   const period = periodOf(view, watermarkOf(catalogue, view))
-  const canZoom = period && period.step.ms > 60e3
   const ordersOf = useOrdersLink(view)
   const orders = period && ordersOf(period, view.where)
   const why = useWhy(view, catalogue, change)
@@ -70,11 +69,9 @@ function One({ view, catalogue, canSplit }: { view: View; catalogue: Catalogue; 
         </a>
       )}
       <span class="sp"></span>
-      {canZoom && (
-        <span class="hide-s">
-          {period.step.name === 'day' ? 'Click a day to see its hours' : 'Click the chart to zoom in'}
-        </span>
-      )}
+      <span class="hide-s">
+        {period.step.name === 'day' ? 'Click a day, or drag, to zoom in' : 'Drag across the chart to zoom in'}
+      </span>
     </>
   )
   return (
@@ -114,7 +111,7 @@ function One({ view, catalogue, canSplit }: { view: View; catalogue: Catalogue; 
             note={categoryNote(view)}
             {...why}
             footer={links}
-            onPick={canZoom ? zoom : undefined}
+            onPick={zoom}
           >
             {chart => metric.kind === 'top' && <Entries view={view} chart={chart} limit={20} />}
           </MetricChart>

@@ -129,7 +129,7 @@ function Figure({ panel, name, frame: plain, scope }: { panel: Pin; name: string
       {...{ view, catalogue, note }}
       span={6}
       marks={scope.marks}
-      onPick={period.step.ms > 60e3 && !panel.range && !route.value.params.has('wall') ? zoom : undefined}
+      onPick={!panel.range && !route.value.params.has('wall') ? zoom : undefined}
     >
       {chart => (
         <>

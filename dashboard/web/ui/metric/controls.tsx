@@ -24,7 +24,9 @@ export function addressWith(changes: Changes, page = to(...route.value.path)) {
 }
 
 export const change = (changes: Changes) => go(addressWith(changes), false)
-export const zoom = (from: number, to: number) => change({ range: '', from: iso(from), to: iso(to), step: '' })
+/** Sets the page's range. A single minute is ignored, because its chart would be one point. */
+export const zoom = (from: number, to: number) =>
+  to - from > 60e3 && change({ range: '', from: iso(from), to: iso(to), step: '' })
 export const filter = (where: Filter[]) => change({ where: whereParam(where) })
 
 interface PickProps {
