@@ -9,7 +9,7 @@ const toast = text('.toast > span')
 
 /** Returns the open cases, once the server has joined them. */
 const openCases = shop => until('the cases are joined', async () => {
-  const list = await shop.get('/v1/cases?status=open')
+  const list = await shop.get('/v1/cases?status=open&sort=severity')
   return [!list.meta.partial, list.cases]
 })
 
@@ -59,9 +59,7 @@ export function cases(at) {
   })
 
   test('the keys work in the whole Inbox, and only on cases that it shows', async () => {
-    const { browser, shop } = at()
-    await openCases(shop)
-    const ids = (await shop.get('/v1/cases?status=open&sort=severity')).cases.map(c => c.id)
+    const { browser, shop } = at(), ids = (await openCases(shop)).map(c => c.id)
     const page = await open(browser, shop.url + '/inbox', { author: 'ana' })
     await shows(page, 'the cases', ROWS, ids.join())
     await page.keyboard.press('j')

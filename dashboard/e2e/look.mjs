@@ -29,7 +29,7 @@ const RIGHT = {
   },
   async cases(page, shop) {
     await agrees(page, 'the queue', `[...document.querySelectorAll('.cases-what a')].map(a => a.textContent).join('; ')`,
-      async () => (await shop.get('/v1/cases?status=open')).cases.map(c => c.sentence).join('; '))
+      async () => (await shop.get('/v1/cases?status=open&sort=severity')).cases.map(c => c.sentence).join('; '))
   },
   async stuck(page, shop) {
     const { findings } = await shop.get('/v1/findings')

@@ -62,7 +62,7 @@ async function copyLink(id: string) {
 /** Opens the case after this one in the queue, or the queue's first if this one has left it. */
 async function openNext(id: string) {
   try {
-    const cases: api.CaseSummary[] = (await ask('/v1/cases?status=open&limit=500')).body.cases
+    const cases: api.CaseSummary[] = (await ask('/v1/cases?status=open&sort=severity&limit=500')).body.cases
     const next = cases[cases.findIndex(c => c.id === id) + 1] ?? cases[0]
     go(next && next.id !== id ? to('cases', next.id) : '/cases')
     scrollTo(0, 0)

@@ -22,8 +22,8 @@ export const TABS = { open: 'Open', mine: 'Mine', snoozed: 'Snoozed', closed: 'C
 export type Tab = keyof typeof TABS
 
 export const SORTS = {
-  money: 'Most money',
   severity: 'Most severe',
+  money: 'Most money',
   newest: 'Newest',
   oldest: 'Oldest',
   decided: 'Last decided',
@@ -53,7 +53,7 @@ export function viewOf(params: URLSearchParams) {
     tab,
     narrowed,
     filter: { ...narrowed, status, ...(tab === 'mine' && { assignee: me.value || '?' }) },
-    sort: isCases ? (among('sort', SORTS) ?? (tab === 'closed' ? 'decided' : 'money')) : 'severity',
+    sort: (isCases && among('sort', SORTS)) || (tab === 'closed' ? 'decided' : 'severity'),
     limit: Math.min(MAX_ROWS, Math.max(PAGE, Math.floor(Number(params.get('limit'))) || 0)),
   }
 }
