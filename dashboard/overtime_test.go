@@ -12,7 +12,8 @@ import (
 	"weir/views/query/querytest"
 )
 
-// openShop is an hour of a shop and the same hour a week earlier, of which the newest events are old: ranges count back from them.
+// openShop is an hour of a shop and the same hour a week earlier, of which the newest events are old:
+// ranges count back from them.
 func openShop(t *testing.T) (*site, time.Time) {
 	t.Helper()
 	head := time.Date(2025, 3, 11, 12, 30, 20, 0, time.UTC)
@@ -71,7 +72,8 @@ func TestBrowserZoomsAllCharts(t *testing.T) {
 
 // holdable lets a test hold back what the server sends: while window.held is a list, pushes and requests wait in it.
 const holdable = `const m = Object.getOwnPropertyDescriptor(WebSocket.prototype, 'onmessage')
-Object.defineProperty(WebSocket.prototype, 'onmessage', { ...m, set(f) { m.set.call(this, f && (e => window.held ? window.held.push(() => f(e)) : f(e))) } })
+Object.defineProperty(WebSocket.prototype, 'onmessage', { ...m,
+	set(f) { m.set.call(this, f && (e => window.held ? window.held.push(() => f(e)) : f(e))) } })
 const send = fetch
 window.fetch = (...r) => window.held ? new Promise(go => window.held.push(go)).then(() => send(...r)) : send(...r)`
 
@@ -208,7 +210,8 @@ func TestAxesFollowTheClocks(t *testing.T) {
 	p.eval(`(async () => {
 		const [chart, f] = await Promise.all([import('/chart.js'), import('/format.js')])
 		f.zoneBy(() => true)
-		const axis = (from, hours, width) => chart.times({ first: Date.parse(from), end: Date.parse(from) + hours * 3600e3, step: 3600e3 }, width)
+		const axis = (from, hours, width) =>
+			chart.times({ first: Date.parse(from), end: Date.parse(from) + hours * 3600e3, step: 3600e3 }, width)
 		window.axis = (...of) => axis(...of).map(([, text]) => text).join()
 	})()`)
 	p.until("days", `axis('2026-03-28T00:00Z', 72, 500)`, "12:00,Mar 29,12:00,Mar 30,12:00,Mar 31")
@@ -216,7 +219,8 @@ func TestAxesFollowTheClocks(t *testing.T) {
 	p.until("years", `axis('2014-03-01T00:00Z', 29_000, 400)`, "Jan 2015,Jan 2016,Jan 2017")
 }
 
-// A subscription has at most 11,000 points. The overview needs fewer, however much a shop sells in however many currencies.
+// A subscription has at most 11,000 points. The overview needs fewer, however much a shop sells in
+// however many currencies.
 func TestBrowserShowsALargeShop(t *testing.T) {
 	db, head := querytest.New(), time.Date(2026, 3, 3, 12, 30, 20, 0, time.UTC)
 	const day = 24 * time.Hour
@@ -258,7 +262,8 @@ func TestBrowserHoldsListsStill(t *testing.T) {
 	for _, w := range querytest.Windows {
 		s.Add(querytest.Key("item_revenue", w.Name, head.Truncate(w.Length), "Bikes", "EUR"), 1, 1_000_000_00)
 	}
-	p.until("the new value", `String([...document.querySelectorAll('.board-rows li')].some(e => /Bikes€1,0\d\d,/.test(e.textContent)))`, "true")
+	p.until("the new value", `String([...document.querySelectorAll('.board-rows li')].some(
+		e => /Bikes€1,0\d\d,/.test(e.textContent)))`, "true")
 	if got := p.eval(names); got != before {
 		t.Errorf("under the pointer %s became %s", before, got)
 	}
@@ -271,13 +276,16 @@ func TestBrowserHoldsListsStill(t *testing.T) {
 func TestBrowserUnderAPath(t *testing.T) {
 	db := querytest.New()
 	db.Watermark(time.Now())
-	s := serve(t, db, "127.0.0.1:0", func(d *api.Deps, _ *live.Config) { d.Base, d.Dashboard = "/weir", dashboard.Handler("/weir") })
+	s := serve(t, db, "127.0.0.1:0", func(d *api.Deps, _ *live.Config) {
+		d.Base, d.Dashboard = "/weir", dashboard.Handler("/weir")
+	})
 	p := startBrowser(t).open(s.url+"/weir/", 1280, 900)
 	p.until("the connection", `document.querySelector('.fresh')?.textContent`, "No orders yet")
 	p.until("the first page's request", `performance.getEntriesByType('resource').find(
 		r => r.name.includes('/weir/v1/incidents'))?.responseStatus + ''`, "200")
 	p.eval(`document.querySelector('.rail a[title=Inbox]').click()`)
-	p.until("the next page, without loading anything", `[location.pathname, document.querySelector('h1').textContent, performance.getEntriesByType('navigation').length].join()`, "/weir/inbox,To do,1")
+	p.until("the next page, without loading anything", `[location.pathname, document.querySelector('h1').textContent,
+		performance.getEntriesByType('navigation').length].join()`, "/weir/inbox,To do,1")
 	p.eval(`document.querySelector('.rail a[title=Settings]').click()`)
 	p.until("a page with a script of its own", `document.querySelector('#p-zone')?.id`, "p-zone")
 	p.noErrors()
