@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { accessible, agrees, close, fits, mock, open, openIn, shows, text, tile } from './browser.mjs'
-import { until } from './shop.mjs'
+import { stuckOrder } from './cases.mjs'
 
 // The shop's first day is complete, so these hours don't change.
 const HOURS = 'from=2026-03-02T18:00:00Z&to=2026-03-03T00:00:00Z'
@@ -123,7 +123,7 @@ export function boards(at) {
 
   test('stuck orders, and the lists of Home and Delivery, can be added to a board', async () => {
     const { browser, shop } = at()
-    const { rule, title, alerts } = await until('a stuck order', async () => (await shop.get('/v1/findings')).findings[0])
+    const { rule, title, alerts } = await stuckOrder(shop)
     await send('PUT', '/v1/boards/ops', JSON.stringify({ title: 'Operations', panels: [] }))
     const page = await open(browser, null, { author: 'ana' })
     for (const [path, name] of [['/inbox?show=stuck'], ['/inbox?show=stuck&rule=' + rule],
@@ -139,7 +139,8 @@ export function boards(at) {
     await shows(page, 'the board', TITLES,
       `Stuck orders,${title},Between stages,Newest open cases,Payment success by country and method`)
     const count = selector => `document.querySelectorAll('.board-cell${selector}').length`
-    await shows(page, 'a row for each rule', count(':first-child .item'), (await shop.get('/v1/findings')).findings.length)
+    const { findings } = await shop.get('/v1/findings')
+    await shows(page, 'a row for each rule', count(':first-child .item'), findings.length)
     await shows(page, 'the orders of one rule', count(':nth-child(2) tbody tr'), Math.min(25, alerts))
     await shows(page, 'the stages', count(' .waits li'), 4)
     await page.waitForSelector('.board-rows li')
@@ -189,7 +190,8 @@ export function boards(at) {
     const chart = page.locator('[data-panel=revenue] .band-chart')
     /** Drags between two shares of the plot's width. */
     async function drag(...shares) {
-      const { x, y, width } = await chart.locator('.band-axis').first().evaluate(e => e.getBoundingClientRect().toJSON())
+      const axis = chart.locator('.band-axis').first()
+      const { x, y, width } = await axis.evaluate(e => e.getBoundingClientRect().toJSON())
       await page.mouse.move(x + shares[0] * width, y - 20)
       await page.mouse.down()
       await page.mouse.move(x + shares[1] * width, y - 20)

@@ -13,6 +13,18 @@ const openCases = shop => until('the cases are joined', async () => {
   return [!list.meta.partial, list.cases]
 })
 
+const duplicates = async shop => (await shop.get('/v1/findings')).findings.find(f => f.rule === 'duplicate_charge')
+
+/** Charges an order twice, unless another test has, and returns what the rule finds. */
+export async function stuckOrder(shop) {
+  const charge = JSON.parse(shop.before.findLast(line => /"payment.captured".*"card"/.test(line)))
+  const time = new Date(Date.parse(charge.time) + 1000)
+  await openCases(shop)
+  if (!await duplicates(shop)) await shop.send([JSON.stringify({ ...charge, id: 'charged-twice', time })])
+  await openCases(shop)
+  return until('the duplicate charge is found', () => duplicates(shop))
+}
+
 export function cases(at) {
   test('a colleague’s decision moves no row, and isn’t overwritten', async () => {
     const { browser, shop } = at(), ids = (await openCases(shop)).map(c => c.id)
@@ -79,12 +91,7 @@ export function cases(at) {
 
   test('a rule’s stuck orders are in the Inbox, listed, closed together, and reopened by the undo', async () => {
     const { browser, shop } = at()
-    const charge = JSON.parse(shop.before.findLast(line => /"payment.captured".*"card"/.test(line)))
-    const time = new Date(Date.parse(charge.time) + 1000)
-    await shop.send([JSON.stringify({ ...charge, id: 'charged-twice', time })])
-    await openCases(shop)
-    const duplicates = async () => (await shop.get('/v1/findings')).findings.find(f => f.rule === 'duplicate_charge')
-    const found = await until('the duplicate charge is found', duplicates)
+    const found = await stuckOrder(shop)
     const page = await open(browser, shop.url + '/inbox', { author: 'ana' })
     const row = page.locator('.item', { hasText: `${found.title}: ${found.orders} order` })
     await row.locator('a.btn').click()
@@ -98,7 +105,7 @@ export function cases(at) {
     await row.waitFor({ state: 'detached' })
     await page.keyboard.press('z')
     await row.waitFor()
-    assert.deepEqual(await duplicates(), found)
+    assert.deepEqual(await duplicates(shop), found)
     await close(page)
   })
 }
