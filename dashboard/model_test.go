@@ -20,9 +20,11 @@ func TestPageCalculationsAndFormatting(t *testing.T) {
 			try { return run() } finally { f.zoneBy(() => false, () => 'UTC') }
 		}
 		const at = minutes => new Date(minutes * 60e3).toISOString()
+		const young = (counts, after) => funnel.youngShare(
+			counts.map((count, i) => ({ count, start: at(2 * i), end: at(2 * i + 2) })), after * 60e3, 9e6)
 		const late = (...events) => m.lateness(events.map(([time, arrived], i) =>
 			({ type: i ? 'payment.captured' : 'order.created', time: at(time), arrived_at: at(arrived) })))
-		Object.assign(window, { m, say, f, flow, csv, funnel, goal, span, paid, merged, inZone, late })
+		Object.assign(window, { m, say, f, flow, csv, funnel, goal, span, paid, merged, inZone, late, young })
 	})()`)
 	p.until("the modules to load", `String(!!window.m)`, "true")
 	for _, c := range []struct{ name, expression, want string }{
@@ -45,8 +47,9 @@ func TestPageCalculationsAndFormatting(t *testing.T) {
 		{"funnel hides a drop that recent orders explain", `paid(5, 10, 0.6)`, `0`},
 		{"funnel shows a larger drop", `paid(5, 10, 0.1)`, `-0.5`},
 		{"funnel shows a rise", `paid(10, 5, 0.6)`, `0.5`},
-		{"share of recent orders", `funnel.youngShare({ from: 0, to: 240e3, watermark: 240e3 }, 60)`, `0.25`},
-		{"old range has no recent orders", `funnel.youngShare({ from: 0, to: 240e3, watermark: 9e6 }, 60)`, `0`},
+		{"share of recent orders", `young([5, 5], 3)`, `0.25`},
+		{"most orders are recent after a rush", `young([1, 9], 2)`, `0.9`},
+		{"old range has no recent orders", `young([5, 5], 100)`, `0`},
 
 		{"a goal's pace", `[0.5, 10, 40].map(days => goal.paceOf(900, 0, 30 * 864e5, days * 864e5).forecast)`,
 			`[null,2700,900]`},

@@ -1,10 +1,11 @@
 // How many of the range's orders have reached each stage.
+import type * as api from 'weir/api'
 import * as f from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
 import { Asked, Panel, State, points } from '../../parts.js'
 import { isAboutImport, shop } from '../../shop.js'
-import { loadFigures, useLoaded } from '../../ui/metric/load.js'
+import { chartPath, loadFigures, useLoaded } from '../../ui/metric/load.js'
 import type { Catalogue, Get } from '../../ui/metric/load.js'
 import { useOrdersLink } from '../../ui/metric/orders.js'
 import { periodOf } from '../../ui/metric/period.js'
@@ -43,20 +44,27 @@ export function stepsOf(now: ByStage, before: ByStage, young: ByStage) {
   })
 }
 
-/** Returns the share of a period's orders that are younger than the given number of seconds. */
-export function youngShare({ from, to, watermark }: Period, seconds: number) {
-  const end = Math.min(to, watermark)
-  return Math.min(1, Math.max(0, (end + seconds * 1000 - watermark) / Math.max(1, end - from)))
+/** Returns the share of the orders that were created after a time. Within a window, they count as evenly spread. */
+export function youngShare(created: api.Point[], after: number, watermark: number) {
+  let [young, all] = [0, 0]
+  for (const p of created) {
+    const [start, end] = [Date.parse(p.start), Math.min(Date.parse(p.end), watermark)]
+    young += p.count * Math.min(1, Math.max(0, (end - after) / Math.max(1, end - start)))
+    all += p.count
+  }
+  return young / (all || 1)
 }
 
 async function load(get: Get, view: View, period: Period, catalogue: Catalogue) {
   const stages = await loadFigures(get, view, period, catalogue, ['stage'])
+  const first: View = { ...view, where: [...view.where, ['stage', 'created']], by: [], compare: 'none' }
+  const created = (stages.earlier && (await get(chartPath(first, period))).series[0]?.points) || []
   const waits = STAGES.map(async ([stage, , name]) => {
     const metric = stages.earlier && catalogue.metrics.find(m => m.name === name)
     const slow = metric && { ...view, metric, where: [], compare: 'none', quantile: '0.95', step: '' }
     const own = slow && periodOf(slow, period.watermark)
     const seconds = own && (await loadFigures(get, slow, own, catalogue, [])).figures[0].value
-    return [stage, youngShare(period, seconds || 0)]
+    return [stage, youngShare(created, period.watermark - 1000 * (seconds || 0), period.watermark)]
   })
   const young = Object.fromEntries(await Promise.all(waits))
   const [now, before] = (['value', 'base'] as const).map(of =>
