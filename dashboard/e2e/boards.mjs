@@ -103,9 +103,12 @@ export function boards(at) {
     await wall.setViewportSize({ width: 1920, height: 1080 })
     const json = { status: 403, detail: 'this needs the role analyst' }
     await mock(wall, '**/v1/cases?limit=25*', route => route.fulfill({ status: 403, json }))
+    await mock(wall, '**/v1/incidents?status=open', async route => route.fulfill(
+      { json: { ...await shop.get('/v1/incidents'), incidents: [{ title: 'Card payments are failing' }, {}] } }))
     wall.serverAway = true
     await wall.goto(url + '&wall=1')
     await shows(wall, 'a panel that the role may not see', text('.board .state b'), 'Your role can’t view this')
+    await shows(wall, 'the outage', text('.board-trouble'), 'Card payments are failing, and 1 other incident')
     await shows(wall, 'that the board fills the screen', `document.documentElement.scrollHeight <= innerHeight &&
       document.querySelector('.board').getBoundingClientRect().bottom > 0.95 * innerHeight`, true)
     assert.deepEqual(await accessible(wall, 'the wall'), [])

@@ -8,11 +8,12 @@ import { Icon } from '../../icons.js'
 import { tell, undoLast, useKeys } from '../../notice.js'
 import { Asked, State, copy } from '../../parts.js'
 import { go, route } from '../../router.js'
-import { ruleChange } from '../../say.js'
+import { plural, ruleChange } from '../../say.js'
 import { hasRole } from '../../session.js'
 import { filters } from '../../store.js'
 import { Unchecked } from '../../ui/caveats.js'
 import { useHealth } from '../../ui/health.js'
+import { openIncidents } from '../../ui/inbox.js'
 import { lazy } from '../../ui/lazy.js'
 import { PanelDialog } from '../../ui/metric/addtoboard.js'
 import { OVERVIEW, pathOf, useBoards } from '../../ui/metric/boards.js'
@@ -36,6 +37,17 @@ function useRuleChanges() {
   const asked = useAsk(revision > 0 ? '/v1/rulebook/revisions' : null, { version: revision })
   const revisions: { at: string; revision: number }[] = asked.data?.revisions ?? []
   return revisions.map(r => ({ time: r.at, text: r.at && r.revision > 0 ? ruleChange(r) : '' })).filter(m => m.text)
+}
+
+/** Names the open incidents on the wall, which hides the Inbox's red badge. */
+function Trouble() {
+  const [worst, ...others] = openIncidents.value.data?.incidents ?? []
+  return worst ? (
+    <div class="strip bad board-trouble" role="status">
+      <Icon name="warn" size="20" />
+      {worst.title + (others.length ? `, and ${plural(others.length, 'other incident')}` : '')}
+    </div>
+  ) : null
 }
 
 export function Boards({ id, reports }: { id?: string; reports: Reports }) {
@@ -109,6 +121,7 @@ export function Boards({ id, reports }: { id?: string; reports: Reports }) {
     return (
       <Wall title={title}>
         <h1 class="sr">{title}</h1>
+        <Trouble />
         <p class="board-scope muted">
           {[when, ...(view?.where.map(filterWord) ?? []), against].filter(Boolean).join(' · ')}
         </p>

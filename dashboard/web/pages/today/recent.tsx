@@ -1,6 +1,7 @@
 // The past 30 minutes: orders by the minute, their sales, and how many payments succeed. They go by the server's clock,
 // because event time may be hours behind after an import.
 import { computed } from '@preact/signals'
+import type * as api from 'weir/api'
 import * as f from '../../format.js'
 import { h } from '../../html.js'
 import { Asked, Panel } from '../../parts.js'
@@ -62,7 +63,7 @@ export function usePayments(after = 0) {
   }
 }
 
-export function Recent() {
+export function Recent({ incidents }: { incidents: api.Incident[] }) {
   const metric = shown(SALES)
   const [orders, sales, payments] = [useMinutes('orders'), useMinutes(metric), usePayments()]
   const counts = new Map(orders.series[0]?.points.map(p => [Date.parse(p.start), p.count]))
@@ -71,6 +72,8 @@ export function Recent() {
   const sold = sum(sales.series[0]?.points.map(p => Number(p.value ?? 0)) ?? [])
   const note = coverageNote(sales.answer)
   const newest = minutes.slice(-5).map(t => counts.get(t) ?? 0)
+  // A new outage has hardly moved the share of 30 minutes, which would still be green.
+  const isFailing = (name: string) => incidents.some(i => i.kind === 'failing' && i.labels.method === name)
   return (
     <Panel
       id="p-recent"
@@ -82,7 +85,7 @@ export function Recent() {
           {payments.methods.slice(0, MAX_METHODS).map(({ name, count, succeeded }) => (
             <li
               key={name}
-              class={'pill ' + successTone(succeeded / count)}
+              class={'pill ' + (isFailing(name) ? 'bad' : successTone(succeeded / count))}
               title={`${f.number(succeeded)} of ${plural(count, 'payment')} succeeded`}
             >
               <bdi class="ell">{nameOf('method', name)}</bdi> {f.percentText(succeeded / count, 0)}

@@ -151,7 +151,7 @@ function Report(props: { day: Day; list: api.IncidentList | null; resolved: api.
       <div class="today-live">
         <div class="col">
           <Sales day={day} totals={totals} incidents={open} />
-          {metricOf('orders') && <Recent />}
+          {metricOf('orders') && <Recent incidents={open} />}
         </div>
         <div class="col">
           <Panel id="p-feed" title="Newest orders" span={12} controls={allOrders}>
