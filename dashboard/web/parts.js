@@ -145,7 +145,7 @@ export function words(f) {
       if (f.endedAt) return ['idle', 'clock', 'Old data', `· last order ${day(f.endedAt, true)}`]
       if (f.isImported) return ['idle', 'plug', 'Imported data', '· no live orders']
       if (f.quietS != null) return ['live quiet', 'dot', 'Live', html`· quiet<span class="hide-s"> for</span> ${brief(f.quietS)}`]
-      return ['live', 'dot', 'Live', f.behindS == null ? '· no events yet' : `· ${age(f.behindS)} behind`]
+      return ['live', 'dot', 'Live', f.behindS == null ? '' : `· ${age(f.behindS)} behind`]
     case 'stale': return ['stale', 'clock', 'Stale', '· ' + age(f.behindS)]
     case 'recovering': return ['rec', 'refresh', 'Recovering', `· ${Math.floor(100 * p.present / p.expected)}%`]
     case 'reconnecting': return ['wait', 'plug', 'Reconnecting', f.retryInS > 0 ? `in ${f.retryInS} s` : 'now']

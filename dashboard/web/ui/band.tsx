@@ -223,8 +223,11 @@ function frameOf(props: BandProps, slots: Slot[], first: number, end: number, wi
   // If the axis has two sides, each needs room for its label.
   const highest = Math.max(props.limit ?? 0, -least / 5, ...values)
   const isLow = height < 170
+  const round = nice(highest)
+  // Half of an odd count, such as 7.5 orders, is no use as a tick.
+  const halves = round > 1 && round % 2 ? 1 : 2
   const [max, count]: number[] =
-    props.unit === 'seconds' ? durationAxis(highest, isLow ? 2 : 5) : [nice(highest), isLow ? 2 : parts(nice(highest))]
+    props.unit === 'seconds' ? durationAxis(highest, isLow ? 2 : 5) : [round, isLow ? halves : parts(round)]
   // A slight dip below zero, such as a night's refunds, isn't worth a part of the axis.
   const min = least < -max / 50 ? -nice(Math.max(-least, max / 5)) : 0
   const levels = min ? [min, 0, max] : Array.from({ length: count + 1 }, (_, i) => (max * i) / count)

@@ -74,7 +74,7 @@ function List() {
             {all.length === 0 ? (
               <State icon="bell" title="No monitors yet">
                 weir already watches orders, payments and parcels. To watch something else, choose Monitor this here or
-                on any chart.
+                in Explore.
               </State>
             ) : (
               <Listing titles={['Monitor', 'State', ['Changed', 'hide-s']]}>

@@ -31,7 +31,7 @@ export function OpenCases() {
     </>
   )
   return (
-    <Panel id="p-cases" title={TITLE} span={12} controls={link}>
+    <Panel id="p-cases" title="Newest cases" span={12} controls={link}>
       <div {...hold}>
         <Asked of={asked} height={96}>
           {list && rows.length > 0 ? (

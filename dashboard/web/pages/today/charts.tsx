@@ -161,7 +161,7 @@ export function IncidentChart({ incident, isLarge }: { incident: api.Incident; i
     <>
       {isLarge && (
         <Caption title={title} href={exploreLink({ metric, where: labels, from })}>
-          <span>{hourly ? 'by the hour' : span > 1 ? `each minute, over the past ${span}` : 'by the minute'}</span>
+          <span>{hourly ? 'by the hour' : span > 1 ? `rolling ${span} minutes` : 'by the minute'}</span>
           {points.some(p => p.normal) && <Key kind="range">Normal</Key>}
           <LastMark of={marks} />
         </Caption>
