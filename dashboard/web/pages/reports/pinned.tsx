@@ -38,7 +38,8 @@ export function PinnedTable({ panel, view, catalogue, frame }: Props) {
   const split = Object.values(REPORTS)
     .flatMap(report => report.splits)
     .find(one => one.id === name)
-  const lead = split?.columns[0] ?? { statement: 'gross_sales', cohorts: 'buying_customers', between: 'orders' }[name ?? '']
+  const lead =
+    split?.columns[0] ?? { statement: 'gross_sales', cohorts: 'buying_customers', between: 'orders' }[name ?? '']
   const isKnown = received.data && lead && available([lead], has).length > 0
   const figures = isKnown && split ? available(split.columns, has).map(m => figureOf(m.figure)!) : []
   const fields = (figures[0]?.fields ?? fieldsOf(view.metric)).filter(f => figures.every(one => one.fields.includes(f)))
