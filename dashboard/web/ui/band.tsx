@@ -324,7 +324,7 @@ function Plot(props: BandProps & { slots: Slot[]; frame: ReturnType<typeof frame
       <path class="band-line bad" d={line(drawn.map(s => (affected(s) ? xy(s, s.value) : null)))} />
       {ring && <circle class="band-ring" cx={ring[0]} cy={ring[1]} r="3" />}
       {ring && !props.compact && (
-        <text x={ring[0] - 8} y={ring[1] - 6} text-anchor="end">
+        <text x={ring[0] - 8} y={Math.max(top + 12, ring[1] - 6)} text-anchor="end">
           so far
         </text>
       )}

@@ -43,10 +43,10 @@ function useRuleChanges() {
 function Trouble() {
   const [worst, ...others] = openIncidents.value.data?.incidents ?? []
   return worst ? (
-    <div class="strip bad board-trouble" role="status">
+    <b class="strip bad board-trouble" role="status">
       <Icon name="warn" size="20" />
       {worst.title + (others.length ? `, and ${plural(others.length, 'other incident')}` : '')}
-    </div>
+    </b>
   ) : null
 }
 
@@ -121,8 +121,8 @@ export function Boards({ id, reports }: { id?: string; reports: Reports }) {
     return (
       <Wall title={title}>
         <h1 class="sr">{title}</h1>
-        <Trouble />
         <p class="board-scope muted">
+          <Trouble />
           {[when, ...(view?.where.map(filterWord) ?? []), against].filter(Boolean).join(' · ')}
         </p>
         {unchecked}
