@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { accessible, agrees, close, fits, mock, open, openIn, shows, text, tile } from './browser.mjs'
+import { stuckOrder } from './cases.mjs'
 
 // The shop's first day is complete, so these hours don't change.
 const HOURS = 'from=2026-03-02T18:00:00Z&to=2026-03-03T00:00:00Z'
@@ -102,9 +103,12 @@ export function boards(at) {
     await wall.setViewportSize({ width: 1920, height: 1080 })
     const json = { status: 403, detail: 'this needs the role analyst' }
     await mock(wall, '**/v1/cases?limit=25*', route => route.fulfill({ status: 403, json }))
+    await mock(wall, '**/v1/incidents?status=open', async route => route.fulfill(
+      { json: { ...await shop.get('/v1/incidents'), incidents: [{ title: 'Card payments are failing' }, {}] } }))
     wall.serverAway = true
     await wall.goto(url + '&wall=1')
     await shows(wall, 'a panel that the role may not see', text('.board .state b'), 'Your role can’t view this')
+    await shows(wall, 'the outage', text('.board-trouble'), 'Card payments are failing, and 1 other incident')
     await shows(wall, 'that the board fills the screen', `document.documentElement.scrollHeight <= innerHeight &&
       document.querySelector('.board').getBoundingClientRect().bottom > 0.95 * innerHeight`, true)
     assert.deepEqual(await accessible(wall, 'the wall'), [])
@@ -118,6 +122,36 @@ export function boards(at) {
     await close(wall)
     await close(page)
     await send('DELETE', '/v1/boards/' + id)
+  })
+
+  test('stuck orders, and the lists of Home and Delivery, can be added to a board', async () => {
+    const { browser, shop } = at()
+    const { rule, title, alerts } = await stuckOrder(shop)
+    await send('PUT', '/v1/boards/ops', JSON.stringify({ title: 'Operations', panels: [] }))
+    const page = await open(browser, null, { author: 'ana' })
+    for (const [path, name] of [['/inbox?show=stuck'], ['/inbox?show=stuck&rule=' + rule],
+      ['/reports/delivery', 'Between stages'], ['/', 'Newest open cases'], ['/', 'Payments that succeed']]) {
+      await page.goto(shop.url + path)
+      if (!name) await page.waitForSelector('.alert-table')
+      await page.click(name ? `[aria-label="Add to board: ${name}"]` : 'header :text("Add to board")')
+      await page.selectOption('dialog [aria-label=Board]', 'ops')
+      await page.click('dialog .pri')
+      await shows(page, 'the notice', NOTICE, /^Added .* to Operations$/)
+    }
+    await page.click('.toast :text("Show")')
+    await shows(page, 'the board', TITLES,
+      `Stuck orders,${title},Between stages,Newest open cases,Payment success rate by country and method`)
+    const count = selector => `document.querySelectorAll('.board-cell${selector}').length`
+    const { findings } = await shop.get('/v1/findings')
+    await shows(page, 'a row for each rule', count(':first-child .item'), findings.length)
+    await shows(page, 'the orders of one rule', count(':nth-child(2) tbody tr'), Math.min(25, alerts))
+    await shows(page, 'the stages', count(' .waits li'), 4)
+    await page.waitForSelector('.board-rows li')
+    assert.deepEqual(await accessible(page, 'the lists'), [])
+    await page.setViewportSize({ width: 360, height: 780 })
+    await fits(page, 'the lists on a phone')
+    await close(page)
+    await send('DELETE', '/v1/boards/ops')
   })
 
   test('team panels are on Overview, follow its range, and can be removed and restored', async () => {
@@ -151,6 +185,39 @@ export function boards(at) {
     await close(page)
     await send('DELETE', '/v1/panels/cards')
     await send('DELETE', '/v1/boards/overview')
+  })
+
+  test('dragging across a chart zooms the board, and Back undoes it', async () => {
+    const { browser, shop } = at(), page = await open(browser, `${shop.url}/overview?${HOURS}&step=1h`)
+    const RANGE = `['from', 'to'].map(end => new URLSearchParams(location.search).get(end).slice(11, 16)).join()`
+    const chart = page.locator('[data-panel=revenue] .band-chart')
+    /** Drags between two shares of the plot's width. */
+    async function drag(...shares) {
+      const axis = chart.locator('.band-axis').first()
+      const { x, y, width } = await axis.evaluate(e => e.getBoundingClientRect().toJSON())
+      await page.mouse.move(x + shares[0] * width, y - 20)
+      await page.mouse.down()
+      await page.mouse.move(x + shares[1] * width, y - 20)
+      await page.waitForSelector('.band-selection')
+      await page.mouse.up()
+    }
+    await drag(1.5 / 6, 3.5 / 6)
+    await shows(page, 'the range', RANGE, '19:00,22:00')
+    await shows(page, 'its sales', tile('Sales'),
+      euros(await sum('total_sales', 'from=2026-03-02T19:00:00Z&to=2026-03-02T22:00:00Z')))
+    await page.waitForSelector('[data-panel=top]:has(h2:text("by category")) .board-rows li')
+    const back = async () => {
+      await page.goBack()
+      await shows(page, 'the earlier range', RANGE, '18:00,00:00')
+      await chart.and(page.locator('[aria-label*="18:00"]')).waitFor()
+    }
+    await back()
+    await drag(1.5 / 6, -0.2)
+    await shows(page, 'a drag to the left, and out of the chart', RANGE, '18:00,20:00')
+    await back()
+    for (const key of ['End', 'Shift+ArrowLeft', 'Enter']) await chart.press(key)
+    await shows(page, 'a selection by keys', RANGE, '22:00,00:00')
+    await close(page)
   })
 
   test('a mark and a monthly goal are set on a chart, and show on other pages', async () => {
