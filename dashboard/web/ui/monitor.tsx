@@ -11,6 +11,7 @@ import { figureOf } from '../range.js'
 import { plural, prose } from '../say.js'
 import { BandChart } from './band.js'
 import { titleOf } from './figures.js'
+import { nameOf } from './names.js'
 
 export type Monitor = Pick<
   api.CurrentMonitor,
@@ -35,10 +36,11 @@ export const spanWord = (span: string) =>
 
 const OPERATORS: Record<string, string> = { ':': ' ', '!:': ' not ', '~': ' contains ' }
 
-/** Names what a monitor watches, such as "Orders (country FR)". */
+/** Names what a monitor watches, such as "Orders (country France)". */
 export function subjectOf({ metric, where, quantile }: Pick<Monitor, 'metric' | 'where' | 'quantile'>) {
   const filters = where.map(w =>
     w
+      .replace(/(?<=^country!?:).+/, code => nameOf('country', code))
       .replace(/!:|:|[<>]=?|~/, operator => OPERATORS[operator] ?? ` ${operator} `)
       .replaceAll('_', ' ')
       .replaceAll('%2C', ',')
