@@ -25,12 +25,23 @@ export function Panel(props) {
   const { title, what, choice, span = 4, controls, strip, footer, children, id, height, table, of = [] } =
     { ...props, ...useContext(Placement) }
   const ready = of.every(f => f?.ready && !f.error), tabled = table && ready && isTabled(id), kept = useKeptFocus()
+  useLayoutEffect(numberTwins, [title])
   return html`<section class=${'panel c' + span + (height ? ' fixed' : '')} aria-labelledby=${id} style=${height ? { '--h': height + 'px' } : {}}>
   <header><h2 id=${id}>${title}</h2>${choice}${what && html`<p class="ell" title=${what}>${what}</p>`}<span class="sp"></span>${controls}${table && html`<${Tools} id=${id} title=${title} table=${table} ready=${ready} />`}</header>
   <${AsOf} of=${of} />${strip}
   <div class=${'body' + (tabled ? ' tabled' : '')} ...${kept}><${Boundary}>${tabled ? html`<${Table} title=${title} table=${table} />` : children}<//></div>
   ${footer && html`<footer>${footer}</footer>`}
 </section>`
+}
+
+/** Numbers the panels that share a title, so that a screen reader can tell them apart. */
+export function numberTwins() {
+  const seen = new Map()
+  for (const heading of document.querySelectorAll('section[aria-labelledby] h2[id]')) {
+    const title = heading.textContent, n = (seen.get(title) ?? 0) + 1
+    seen.set(title, n)
+    heading.ariaLabel = n > 1 ? `${title} (${n})` : null
+  }
 }
 
 /** Formats the time of old data. It has its date unless it is from the past hours. */
@@ -90,7 +101,7 @@ export const Delta = ({ v, text, good = 0, muted }) => {
   const better = dir * good
   return html`<span class=${'delta' + (muted ? ' muted' : better > 0 ? ' good' : better < 0 ? ' bad' : '')}>
     <${Icon} name=${dir > 0 ? 'up' : dir < 0 ? 'dn' : 'flat'} /><span class="sr">${dir > 0 ? 'up' : dir < 0 ? 'down' : 'unchanged'} </span>${text}
-    ${better !== 0 && html` <span>${better > 0 ? 'better' : 'worse'}</span>`}</span>`
+    ${better !== 0 && html` <span class="sr">${better > 0 ? 'better' : 'worse'}</span>`}</span>`
 }
 export const relative = v => v == null ? '' : percentText(Math.abs(v))
 export const points = v => v == null ? '' : percent(Math.abs(v)) + ' pp'
