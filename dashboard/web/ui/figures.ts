@@ -7,7 +7,27 @@ import { metricOf } from '../store.js'
 
 export const SALES = 'total_sales'
 
-const FIELD_TITLES = new Map(Object.entries({ dispatched: 'Shipped', dispatched_at: 'Shipped at' }))
+const FIELD_TITLES = new Map(
+  Object.entries({
+    dispatched: 'Shipped',
+    dispatched_at: 'Shipped at',
+    order_id: 'Order',
+    number: 'Order number',
+    base_product: 'Product',
+    product: 'Variant',
+    seller_id: 'Seller',
+    method: 'Payment method',
+    customer_type: 'New or returning',
+    failed_try: 'Failed checkout',
+    unshipped: 'To ship',
+    type: 'Event',
+    at: 'Time',
+  }),
+)
+
+/** Reports whether menus offer a field. The others are weir's bookkeeping, and still work in an address. */
+export const isFieldOffered = (name: string) =>
+  !/^(position|created|deleted|sold|failed_try|outstanding|summary|complete|added_later|has_cost)$/.test(name)
 
 /** Returns the title of a figure, a metric or a field. The server names figures, so that pages and emails agree. */
 export const titleOf = (name: string): string =>

@@ -1,5 +1,5 @@
 // What each report shows. Pure.
-import type { Need } from './measures.js'
+import type { Need } from '../../ui/has.js'
 
 /** A table of measures. */
 export interface Split {

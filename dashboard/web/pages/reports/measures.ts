@@ -1,40 +1,8 @@
-// The numbers that reports show. They are the server's figures; this adds what each needs from the shop.
-import { query, useLive } from '../../api.js'
-import { facts, figureOf } from '../../range.js'
+// The numbers that reports show. They are the server's figures; this adds how to ask for each.
+import { figureOf } from '../../range.js'
 import { STAND_INS, titleOf } from '../../ui/figures.js'
+import { type Has, isKnown } from '../../ui/has.js'
 import type { Filter } from '../../ui/metric/view.js'
-
-/** What a shop may never send, and a value of the table orders that is positive if it does. */
-export const NEEDS = {
-  payments: 'count(if captured_amount>0)',
-  items: 'count(quantity)',
-  customers: 'count(customer)',
-  dispatches: 'count(if dispatched:true)',
-  deliveries: 'count(if delivered:true)',
-  refunds: 'count(if refunded:true)',
-  declines: 'count(if declined:true)',
-  disputes: 'count(if disputed:true)',
-  taxes: 'count(taxes)',
-  shipping: 'count(shipping)',
-  discounts: 'count(discounts)',
-}
-export type Need = keyof typeof NEEDS | 'shipments'
-
-/** Without these, a figure is unknown rather than 0. */
-const NEEDED_BY: Partial<Record<Need, RegExp>> = {
-  payments: /^((total|net|gross|product)_sales|paid_|average_|units_sold|revenue|payments_captured|lifetime|unshipped)/,
-  items: /^(product_|units_sold|item)/,
-  customers: /customer|lifetime/,
-  refunds: /refund|returns/,
-  declines: /^(declined|recover|payments_failed|payment_success)/,
-  disputes: /^dispute/,
-  shipments: /^unshipped/,
-  dispatches: /^time_to_ship/,
-  deliveries: /deliver|on_time/,
-  taxes: /^taxes/,
-  shipping: /^shipping/,
-  discounts: /^discounts/,
-}
 
 export interface Measure {
   name: string
@@ -100,24 +68,11 @@ export const FORMULAS: Record<string, Record<string, string>> = {
   },
 }
 
-/** Reports whether the shop sends something. */
-export type Has = (need: Need) => boolean
-
-const RECEIVED = '/v1/facts/orders?' + query({ value: Object.entries(NEEDS).map(need => need.join('=')) })
-
-/** Follows what the shop sends. Call `has` only once `received` has data. */
-export function useHas() {
-  const received = useLive(facts.value?.last_order ? RECEIVED : null, { interval: 2000 })
-  const has: Has = need =>
-    need === 'shipments' ? has('dispatches') || has('deliveries') : received.data.rows[0]?.values[need] > 0
-  return { received, has }
-}
-
 /** Returns the measures that the shop has the data for, or their stand-ins. */
 export const available = (names: string[], has: Has): Measure[] =>
   names.flatMap(name => {
-    const isKnown = Object.entries(NEEDED_BY).every(([need, by]) => !by.test(name) || has(need as Need))
     const measure = measureOf(name)
     const hasStandIn = name in STAND_INS && !names.includes(STAND_INS[name])
-    return isKnown && figureOf(measure.figure) ? measure : hasStandIn ? available([STAND_INS[name]], has) : []
+    if (isKnown(name, has) && figureOf(measure.figure)) return measure
+    return hasStandIn ? available([STAND_INS[name]], has) : []
   })

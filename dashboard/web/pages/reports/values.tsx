@@ -6,6 +6,7 @@ import { h } from '../../html.js'
 import { ordersLink } from '../../links.js'
 import { shop } from '../../shop.js'
 import { NONE_KNOWN } from '../../ui/figures.js'
+import type { Has } from '../../ui/has.js'
 import { Behind } from '../../ui/notes.js'
 import { AddToBoard } from '../../ui/metric/addtoboard.js'
 import { loadFigures, onlyCurrency, pageParams, sliding, timeParam, useLoaded } from '../../ui/metric/load.js'
@@ -15,7 +16,7 @@ import { byLabel, formatOf, viewIn, whereParam } from '../../ui/metric/view.js'
 import type { Filter, View } from '../../ui/metric/view.js'
 import type { Figure } from '../../ui/metric/ranking.js'
 import { FORMULAS } from './measures.js'
-import type { Has, Measure } from './measures.js'
+import type { Measure } from './measures.js'
 
 /** What all parts of a report share. The view has the range, the comparison and the filters. */
 export interface Scope {
