@@ -32,12 +32,12 @@ func TestNavigationOpensEveryPage(t *testing.T) {
 	tabs := readTabs(t)
 	s := openDesk().serve(t, "127.0.0.1:0")
 	p := startBrowser(t).open(s.url+"/", 360, 780)
-	p.until("the places", texts(".rail a"), "Home; Inbox; Orders; Analytics; Fraud; Settings")
+	p.until("the places", texts(".rail a"), "Home; Inbox; Orders; Analytics; Boards; Fraud; Settings")
 	for _, m := range tabs {
 		place, title := m[1], m[2]
 		p.click(`.rail a[title="` + place + `"]`)
 		p.until("the place "+place, texts(".rail [aria-current]"), place)
-		if title != place {
+		if title != place && place != "Boards" { // it lists its boards itself
 			p.eval(`[...document.querySelectorAll('.place-tabs a')].find(a => a.textContent === '` + title + `').click()`)
 			p.until("the tab, on screen", `(a => a.textContent + (r => r.left >= 0 && r.right <= innerWidth)(
 				a.getBoundingClientRect()))(document.querySelector('.place-tabs [aria-current]'))`, title+"true")

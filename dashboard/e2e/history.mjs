@@ -93,7 +93,7 @@ export const history = at =>
       await shows(page, 'the year before', text('.metric-total'), new RegExp(euros(on('2024-03-05')) + ' in .* 2024'))
       await page.click('.rail [title=Orders]')
       await shows(page, 'the month’s orders', LISTED, idsOf(MARCH))
-      await openTab(page, 'Analytics', 'Overview')
+      await page.click('.rail a[title=Boards]')
       assert.equal(await page.inputValue(RANGE), 'month')
       await openTab(page, 'Analytics', 'Explore')
       await page.click('.option:has(b:text-is("Orders"))')

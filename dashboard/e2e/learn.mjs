@@ -91,7 +91,7 @@ export function learn(at) {
     })
 
     await t.test('the report shows a week, and prints on one page', async () => {
-      await openTab(page, 'Analytics', 'Weekly report')
+      await openTab(page, 'Fraud', 'Weekly report')
       await page.click('[aria-label="Previous week"]:enabled')
       await shows(page, 'the address', `location.search`, /^\?week=/)
       const monday = Date.parse(new URL(page.url()).searchParams.get('week'))

@@ -1,4 +1,4 @@
-// The six places: released addresses and keys, roles, the Inbox with its badge, and what Home says after an outage.
+// The places: released addresses and keys, roles, the Inbox with its badge, and what Home says after an outage.
 import test from 'node:test'
 import assert from 'node:assert/strict'
 import { accessible, close, fits, mock, open, shows, text } from './browser.mjs'
@@ -32,25 +32,28 @@ export function places(at) {
     const [alert] = (await shop.get('/v1/alerts?rule=card_testing_ip')).alerts
     const filters = '?range=6h&where=country%3ADE'
     for (const [path, tab, now = path] of [
-      ['/' + filters, 'Analytics > Overview', '/overview' + filters],
-      ['/funnel' + filters, 'Analytics > Overview', '/overview' + filters],
-      ['/fraud?tab=closed&severity=high', 'Inbox', '/inbox?show=cases&tab=closed&severity=high'],
+      ['/' + filters, 'Boards', '/overview' + filters],
+      ['/funnel' + filters, 'Boards', '/overview' + filters],
+      ['/fraud?tab=closed&severity=high', 'Inbox > Inbox', '/inbox?show=cases&tab=closed&severity=high'],
       ['/fraud?rule=card_testing_ip&shadow=include', 'Fraud > Rules'],
-      ['/cases?tab=operations', 'Inbox', '/inbox?show=stuck&tab=operations'],
-      ['/cases?sort=newest', 'Inbox', '/inbox?show=cases&sort=newest'],
-      ['/stuck?rule=duplicate_charge', 'Inbox', '/inbox?show=stuck&rule=duplicate_charge'],
-      ['/incidents', 'Inbox', '/inbox?show=incidents'],
+      ['/cases?tab=operations', 'Inbox > Inbox', '/inbox?show=stuck&tab=operations'],
+      ['/cases?sort=newest', 'Inbox > Inbox', '/inbox?show=cases&sort=newest'],
+      ['/stuck?rule=duplicate_charge', 'Inbox > Inbox', '/inbox?show=stuck&rule=duplicate_charge'],
+      ['/incidents', 'Inbox > Inbox', '/inbox?show=incidents'],
       ['/rules?from=2026-03-02&to=2026-03-03', 'Fraud > Rules'],
       ['/ledger?from=2026-03-02&to=2026-03-03', 'Fraud > Rules', '/rules?from=2026-03-02&to=2026-03-03'],
       ['/coverage', 'Fraud > Rules', '/rules?coverage=1'],
       ['/learn?upload=1', 'Fraud > Rules'],
-      ['/query-api', 'Settings > Team'],
+      ['/query-api', 'Settings > For developers'],
+      ['/metric-definitions', 'Settings > For developers'],
+      ['/monitors', 'Inbox > Monitors'],
+      ['/report', 'Fraud > Weekly report'],
       ['/orders?state=outstanding&risk_status=held', 'Orders > All orders'],
       ['/customers', 'Analytics > Customers', '/reports/customers'],
       ['/entities', 'Orders > All orders', '/orders'],
       ['/entities/' + alert.entity.replace(':', '/'), 'Orders > All orders'],
       ['/operations?group=entities', 'Settings > System health'],
-      [`/fraud/${alert.id}?sort=risk`, 'Inbox'],
+      [`/fraud/${alert.id}?sort=risk`, 'Inbox > Inbox'],
     ]) {
       await page.goto(shop.url + path)
       await shows(page, 'the place of ' + path, TAB, tab)
@@ -136,7 +139,7 @@ export function places(at) {
     await drawn(page)
     assert.deepEqual(await accessible(page, 'Home'), [])
     await page.click('text=Past incidents')
-    await shows(page, 'the place', `${TAB} + ' > ' + ${text('.inbox-kinds [aria-current]')}`, 'Inbox > Incidents')
+    await shows(page, 'the place', `${TAB} + ' > ' + ${text('.inbox-kinds [aria-current]')}`, 'Inbox > Inbox > Incidents')
     await shows(page, 'all incidents', text('.items-heading p'), '2 incidents, about €8,140 lost')
     await close(page)
   })

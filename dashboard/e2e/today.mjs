@@ -118,8 +118,7 @@ export function today(at) {
   test('on a phone, the tabs of Settings lead to the reference', async () => {
     const { browser, shop } = at(), page = await open(browser, null, { width: 360, height: 780 })
     await page.goto(shop.url + '/')
-    await openTab(page, 'Settings', 'Team')
-    await page.click('text=API reference')
+    await openTab(page, 'Settings', 'For developers')
     await page.fill('input[type=search]', '/v1/metrics/{name}')
     await page.click('summary')
     await shows(page, 'the example', text('details[open] .secret'), `curl '${shop.url}/v1/metrics/{name}'`)

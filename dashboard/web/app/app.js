@@ -14,7 +14,7 @@ import { TrialBanner } from '../ui/trial.js'
 import { HealthBanner, useHealth } from '../ui/health.js'
 import { FIND_KEYS, Find } from '../ui/find/find.js'
 import { InboxLoader } from '../ui/inbox.js'
-import { Rail, Tabs, addressOf, addressOfPlace, currentTab, tabsOf } from '../ui/places.js'
+import { Rail, Tabs, addressOf, addressOfPlace, currentTab, startPage, tabsOf } from '../ui/places.js'
 import { lazy } from '../ui/lazy.js'
 import { declare, go, pageOf, route } from '../router.js'
 import { loadScript, reloadSoon } from '../recover.js'
@@ -38,7 +38,7 @@ function switchTheme() {
 const isSettings = () => currentTab()?.[1].place === 'Settings'
 const switchPause = () => setPaused(!paused.value && !isSettings())
 
-const PLACE_WORDS = { Home: 'today', Inbox: 'to do' }
+const PLACE_WORDS = { Home: 'today', Inbox: 'to do', Boards: 'overview dashboards funnel charts panels' }
 
 /** Returns the pages that the user may open, and the shell's actions, for the search dialog. */
 function commands(showKeys) {
@@ -49,7 +49,7 @@ function commands(showKeys) {
   const action = (icon, name, words, run, aside) => ({ group: 'Do', icon, name, words, run, aside })
   return [
     ...places.map(place => goTo(place, place, addressOfPlace(place), { words: PLACE_WORDS[place] })),
-    ...places.map(tabsOf).filter(tabs => tabs.length > 1).flat().map(tab),
+    ...places.map(tabsOf).filter(tabs => tabs.length > 1).flat().filter(([, p]) => p.title !== p.place).map(tab),
     ...Object.entries(PAGES).filter(([, page]) => page.under && page.words).map(tab),
     action('theme', 'Switch theme', 'dark light mode', switchTheme),
     ...isSettings() ? [] : [action('pause', `${paused.value ? 'Resume' : 'Pause'} updates`, 'live', switchPause, 'p')],
@@ -83,6 +83,10 @@ function Account() {
 const Chip = ({ onOpen }) => html`<${Fresh} f=${fresh.value} onOpen=${onOpen} onlyTrouble=${isSettings()} />`
 
 declare(PAGES)
+
+// Only opening weir leads to the start page, so that Home can still be visited and reloaded.
+const isOpened = performance.getEntriesByType('navigation')[0]?.type === 'navigate'
+if (isOpened && !route.value.path[0] && !location.search && startPage()) go(startPage(), true)
 
 function Navigation() {
   const health = useHealth(), isDemo = catalogue.value?.overview.demo

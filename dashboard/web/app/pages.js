@@ -1,9 +1,9 @@
-// The six places, and every page by its address. If you move or remove a page, add its old address to `movedTo`.
+// The places, and every page by its address. If you move or remove a page, add its old address to `movedTo`.
 // Pages whose addresses end with an id are also in `pages` of dashboard.go, since an id may look like a file's name.
 
 /** The icon of each place. A place opens the first of its tabs that the user's role may see. */
 export const PLACES = {
-  Home: 'pulse', Inbox: 'inbox', Orders: 'box', Analytics: 'metric', Fraud: 'shield', Settings: 'gear',
+  Home: 'pulse', Inbox: 'inbox', Orders: 'box', Analytics: 'metric', Boards: 'home', Fraud: 'shield', Settings: 'gear',
 }
 
 const entity = () => import('./entity.js').then(m => m.Entity)
@@ -27,6 +27,10 @@ export const PAGES = {
   '/inbox': {
     place: 'Inbox', title: 'Inbox', key: 'i',
     load: () => import('../pages/inbox/inbox.js').then(m => m.Inbox),
+  },
+  '/monitors': {
+    place: 'Inbox', title: 'Monitors', key: 'a', words: 'alerting limits',
+    load: () => import('../pages/monitors/monitors.js').then(m => m.Monitors),
   },
   '/cases': {
     title: 'Cases', under: '/inbox', key: 'f', words: 'queue',
@@ -57,17 +61,14 @@ export const PAGES = {
   '/reports/customers': { place: 'Analytics', title: 'Customers', words: 'reports returning cohorts' },
   '/reports/payments': { place: 'Analytics', title: 'Payments', words: 'reports declines disputes chargebacks' },
   '/reports/delivery': { place: 'Analytics', title: 'Delivery', words: 'reports shipping carriers' },
-  '/overview': {
-    place: 'Analytics', title: 'Overview', key: 'on', range: '24h', words: 'boards dashboard funnel charts',
-    load: () => import('./overview.js').then(m => m.Overview),
-  },
   '/explore': {
     place: 'Analytics', title: 'Explore', key: 'e', range: '24h', words: 'figures metrics questions',
     load: () => import('../pages/explore/explore.js').then(m => m.Explore),
   },
-  '/report': {
-    place: 'Analytics', title: 'Weekly report', key: 'w', words: 'print',
-    load: () => import('../pages/report/report.js').then(m => m.WeeklyReport),
+
+  '/overview': {
+    place: 'Boards', title: 'Overview', key: 'on', range: '24h', words: 'boards dashboard funnel charts',
+    load: () => import('./overview.js').then(m => m.Overview),
   },
 
   '/rules': {
@@ -87,6 +88,10 @@ export const PAGES = {
   '/decisions': {
     place: 'Fraud', title: 'Checkout log', key: 'k', words: 'decisions',
     load: () => import('../pages/decisions/decisions.js').then(m => m.Decisions),
+  },
+  '/report': {
+    place: 'Fraud', title: 'Weekly report', key: 'w', words: 'print',
+    load: () => import('../pages/report/report.js').then(m => m.WeeklyReport),
   },
   '/fraud': {
     title: 'Matches', under: '/rules', itemUnder: '/inbox',
@@ -109,25 +114,21 @@ export const PAGES = {
     place: 'Settings', title: 'Notifications', role: 'admin', words: 'email e-mail smtp slack webhooks digest notify',
     load: () => import('../pages/settings/notifications.js').then(m => m.Notifications),
   },
-  '/monitors': {
-    place: 'Settings', title: 'Monitors', key: 'a', words: 'alerting limits',
-    load: () => import('../pages/monitors/monitors.js').then(m => m.Monitors),
-  },
   '/people': {
     place: 'Settings', title: 'Team', words: 'people users access roles tokens sign-in audit log',
     load: () => import('../pages/people/people.js').then(m => m.People),
   },
-  '/metric-definitions': {
-    place: 'Settings', title: 'Metric definitions', key: 'm', words: 'metrics',
-    load: () => import('../pages/metrics/metrics.js').then(m => m.Metrics),
-  },
-  '/query-api': {
-    title: 'API', under: '/people', words: 'query reference endpoints',
-    load: () => import('../pages/api/api.js').then(m => m.Api),
-  },
   '/operations': {
     place: 'Settings', title: 'System health', key: 'p', words: 'operations kafka lag partitions dead letters',
     load: () => import('./operations.js').then(m => m.Operations),
+  },
+  '/query-api': {
+    place: 'Settings', title: 'For developers', words: 'api query reference endpoints',
+    load: () => import('../pages/api/api.js').then(m => m.Api),
+  },
+  '/metric-definitions': {
+    title: 'Metric definitions', under: '/query-api', key: 'm', words: 'metrics',
+    load: () => import('../pages/metrics/metrics.js').then(m => m.Metrics),
   },
 }
 
@@ -143,7 +144,7 @@ export function movedTo({ path: [page, id, entity], params }) {
   const has = (...names) => names.some(name => params.has(name)), tab = params.get('tab')
   switch ('/' + page) {
     case '/': return has('range', 'from', 'to', 'currency', 'where', 'top', 'table') && '/overview'
-    case '/funnel': return '/overview'
+    case '/boards': case '/funnel': return '/overview'
     // Cases can't show what shadow rules or operations rules matched, so these filters keep their plain list.
     case '/fraud': return !has('rule', 'kind', 'shadow', 'min_score') && tab !== 'resolved' && '/cases'
     case '/cases': return '/inbox?show=' + (tab === 'operations' ? 'stuck' : 'cases')

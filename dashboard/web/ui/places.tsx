@@ -50,6 +50,17 @@ export function addressOf(at: string): string {
 /** Returns the address that a place opens. */
 export const addressOfPlace = (place: string) => addressOf(tabsOf(place)[0][0])
 
+export const START_PAGE = 'weir-start'
+
+/** Returns the address of the board that opens in this browser instead of Home, if there is one. */
+export function startPage() {
+  try {
+    return localStorage.getItem(START_PAGE)
+  } catch {
+    return null // the browser refuses storage
+  }
+}
+
 export function Rail({ places }: { places: Record<string, string> }) {
   const current = currentTab()?.[1].place
   return (

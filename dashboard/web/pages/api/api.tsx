@@ -27,10 +27,13 @@ export function Api() {
   const tagOf = (o: Operation) => o.tags?.[0] ?? 'other'
   return (
     <main class="main" id="main" tabIndex={-1}>
-      <div class="head">
+      <div class="head wrap">
         <h1>API</h1>
         <p>Everything on these pages is also available to your programs.</p>
         <span class="sp" />
+        <a class="btn s" href="/metric-definitions">
+          Metric definitions
+        </a>
         <SearchField
           small
           label="Find an endpoint"

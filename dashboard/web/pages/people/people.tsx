@@ -39,9 +39,6 @@ export function People() {
       <div class="head">
         <h1>Team</h1>
         <span class="sp" />
-        <a class="link sm" href="/query-api">
-          API reference
-        </a>
         {who?.person && (
           <button class="btn s" onClick={leaveEverywhere}>
             <Icon name="out" size="14" />
