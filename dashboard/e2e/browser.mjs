@@ -118,6 +118,12 @@ export const text = selector => `document.querySelector(${JSON.stringify(selecto
 export const tile = label => `[...document.querySelectorAll('.tile')].find(t => t.querySelector('.k')?.textContent.startsWith(${JSON.stringify(label)}))?.querySelector('.v').textContent.replace(/\\s+/g, ' ').trim()`
 export const chip = text('.fresh')
 
+/** Chooses an action from the menu of the panel that a selector matches. */
+export async function choose(page, panel, name) {
+  await page.locator(panel).locator('[aria-haspopup=menu]').last().click()
+  await page.getByRole('menuitem', { name, exact: true }).click()
+}
+
 /** No part of the page is wider than the window. Wide tables scroll in their panels, but no dialog and no form does. */
 export async function fits(page, what) {
   await page.waitForFunction(() => document.documentElement.scrollWidth <= innerWidth, null).catch(() => {}) // what is drawn to size is drawn anew

@@ -35,6 +35,8 @@ const asking = signal(null)
 
 /** The name that decisions and changes carry, asked for once. Nobody, if the question is closed. */
 export const who = () => me.value ? Promise.resolve(me.value) : askWho()
+/** The name for a small change, such as a mark, which isn't worth that question. */
+export const signature = () => me.value || 'Someone'
 export const askWho = () => new Promise(resolve => { asking.value = resolve })
 
 export function Who() {

@@ -1,34 +1,51 @@
 // The pieces that pages are made of: panels, deltas, states, sparklines, the freshness chip.
 import { html } from './html.js'
 import { Icon } from './icons.js'
+import { signal } from '@preact/signals'
 import { createContext } from 'preact'
-import { useContext, useEffect, useErrorBoundary, useLayoutEffect, useRef } from 'preact/hooks'
+import { useContext, useEffect, useErrorBoundary, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { age, brief, clock, day, hms, percent, percentText, stamp, zoneWord } from './format.js'
-import { Table, Tools, isTabled } from './table.js'
+import { Table, isTabled } from './table.js'
 import { entityOf, entityPath, kindWord, short } from './say.js'
 import { to } from './router.js'
 import { paused } from './paused.js'
-import { useBroken } from './recover.js'
+import { loadScript, useBroken } from './recover.js'
 import { isTransient } from './request.js'
+import { shopName } from './ui/known.js'
 
 /** Props that override those of the Panels below. With it, a board gives another page's panel its own title. */
 export const Placement = createContext({})
+/** @type {import('preact').Context<any>} Sets the texts that the Panel around it has under "About these figures". */
+export const Explain = createContext(null)
+
+const panelMenu = signal(null)
+/** Loads the menu after the page, which doesn't need it for its first paint. */
+function Tools(props) {
+  useEffect(() => {
+    if (!panelMenu.value) loadScript(() => import('./ui/panelmenu.js')).then(m => { panelMenu.value = m?.PanelMenu })
+  }, [])
+  return panelMenu.value && html`<${panelMenu.value} ...${props} />`
+}
 
 /**
  * The frame of everything, the same in all states. height: of the whole panel, which it then keeps. table: () => {name, head, rows}, what the
  * panel shows as a table (see table.js), which it can be switched to and saved as. of: the feeds that it is made of.
- * It says so if one of them is behind, or if its contents throw.
+ * It says so if one of them is behind, or if its contents throw. Its menu starts with the items of `menu`, and
+ * offers the texts of `about`.
  * @param {{title: any, id: string, what?: any, choice?: any, span?: number, controls?: any, strip?: any, footer?: any, children?: any,
- *   height?: number, table?: any, of?: any[]}} props
+ *   height?: number, table?: any, of?: any[], menu?: any[], about?: unknown[]}} props
  */
 export function Panel(props) {
-  const { title, what, choice, span = 4, controls, strip, footer, children, id, height, table, of = [] } =
-    { ...props, ...useContext(Placement) }
+  const { title, what, choice, span = 4, controls, strip, footer, children, id, height, table, of = [], menu = [],
+    about = [] } = { ...props, ...useContext(Placement) }
   const ready = of.every(f => f?.ready && !f.error), tabled = table && ready && isTabled(id), kept = useKeptFocus()
+  const [notes, explain] = useState([]), texts = [...new Set([...about, ...notes])].filter(Boolean)
+  const tools = (table || menu.some(Boolean) || texts.length > 0) &&
+    html`<${Tools} ...${{ id, title, table, ready, menu }} about=${texts} />`
   useLayoutEffect(numberTwins, [title])
   return html`<section class=${'panel c' + span + (height ? ' fixed' : '')} aria-labelledby=${id} style=${height ? { '--h': height + 'px' } : {}}>
-  <header><h2 id=${id}>${title}</h2>${choice}${what && html`<p class="ell" title=${what}>${what}</p>`}<span class="sp"></span>${controls}${table && html`<${Tools} id=${id} title=${title} table=${table} ready=${ready} />`}</header>
-  <${AsOf} of=${of} />${strip}
+  <header><h2 id=${id}>${title}</h2>${choice}${what && html`<p class="ell" title=${what}>${what}</p>`}<span class="sp"></span>${controls}${tools}</header>
+  <${AsOf} of=${of} /><${Explain.Provider} value=${explain}>${strip}<//>
   <div class=${'body' + (tabled ? ' tabled' : '')} ...${kept}><${Boundary}>${tabled ? html`<${Table} title=${title} table=${table} />` : children}<//></div>
   ${footer && html`<footer>${footer}</footer>`}
 </section>`
@@ -194,7 +211,11 @@ export const Pill = ({ of, children }) => { const [kind, word, icon] = of ?? [''
 export const Person = ({ name, mine }) => name ? html`<span class="who" title=${mine ? 'You' : name}>${[...name][0].toUpperCase()}
     <span class="sr"> ${name}</span></span>` : html`<span class="who none" title="Unassigned"><span class="sr">Unassigned</span></span>`
 
-export const EntityLink = ({ of, full }) => { const { kind, id } = entityOf(of); return html`<a class="link" href=${to(...entityPath(of))} title=${kindWord(kind) + ' ' + id}>${full ? id : short(id)}</a>` }
+export function EntityLink({ of, full }) {
+  const { kind, id } = entityOf(of), name = shopName(of)
+  return html`<a class="link" href=${to(...entityPath(of))} title=${kindWord(kind) + ' ' + id}
+    >${name && name !== id ? name : full ? id : short(id)}</a>`
+}
 
 /**
  * Shows a dialog as a modal, and returns the ref for its element. It calls onClose as soon as the dialog closes. The
@@ -244,7 +265,7 @@ export function Asked({ of, missing, height = 160, children }) {
   return html`<${isRefused ? State : Failed} icon="warn" title="Couldn’t load this"
     height=${height}>${sentenceOf(of.error.message)}<//>`
 }
-export const sentenceOf = text => { const t = (text ?? '').trim(); return t && t[0].toUpperCase() + t.slice(1) + (/[.!?]$/.test(t) ? '' : '.') }
+export const sentenceOf = text => { const t = (text ?? '').trim(); return t && (t.startsWith('weir ') ? t : t[0].toUpperCase() + t.slice(1)) + (/[.!?]$/.test(t) ? '' : '.') }
 
 /** A value against its limit. The limit's tick stands at the same place in every meter, so that the eye compares. */
 export const Meter = ({ ratio, over, label }) => {

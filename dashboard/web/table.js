@@ -1,6 +1,6 @@
 // The table behind a panel: the same numbers to be read one by one, and to be saved as CSV. Which panels show theirs is in the address.
 import { html } from './html.js'
-import { Icon } from './icons.js'
+import { material } from './notes.js'
 import { route, set } from './router.js'
 import { stamp } from './format.js'
 
@@ -8,7 +8,7 @@ const MAX_ROWS = 1000 // to look at; the file has all
 
 const tabled = () => (route.value.params.get('table') ?? '').split(',').filter(Boolean)
 export const isTabled = id => tabled().includes(id)
-const flip = id => set({ table: (isTabled(id) ? tabled().filter(t => t !== id) : [...tabled(), id]).join(',') })
+export const flip = id => set({ table: (isTabled(id) ? tabled().filter(t => t !== id) : [...tabled(), id]).join(',') })
 
 const told = (c, v, row) => v == null ? '–' : c.write ? c.write(v, row) : c.time ? stamp(v, 0) : String(v)
 
@@ -32,9 +32,5 @@ export function download(name, texts, type) {
 export async function save(table) {
   const t = table(), { csv, time } = await import('./csv.js') // few visits need it
   const now = time(Date.now()).slice(0, 16).replace(':', '')
-  download(`weir-${t.name}-${now}.csv`, ['\ufeff', csv(t)], 'text/csv;charset=utf-8')
+  download(`weir-${t.name}-${now}.csv`, ['\ufeff', csv({ ...t, warnings: material(t.warnings) })], 'text/csv;charset=utf-8')
 }
-
-export const Tools = ({ id, title, table, ready }) => html`
-  <button class="btn ghost s sq" aria-pressed=${isTabled(id)} onClick=${() => flip(id)} aria-label=${'Show ' + title + ' as a table'} title="Show as a table"><${Icon} name="table" size="14" /></button>
-  <button class="btn ghost s sq" disabled=${!ready} onClick=${() => save(table)} aria-label=${'Save ' + title + ' as CSV'} title="Save as CSV"><${Icon} name="save" size="14" /></button>`

@@ -1,8 +1,11 @@
 // What accompanies a number: the link to its orders, and warnings.
+import { signal } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
+import { useContext, useId, useLayoutEffect } from 'preact/hooks'
 import { Fragment, h } from '../html.js'
 import { Icon } from '../icons.js'
-import { sentenceOf } from '../parts.js'
+import { material, noteOf } from '../notes.js'
+import { Explain, sentenceOf } from '../parts.js'
 import { prose } from '../say.js'
 
 /** Shows a number as a link to its orders, if they can be listed. */
@@ -15,20 +18,40 @@ export const Behind = ({ href, children }: { href?: string | false; children: Co
     <>{children}</>
   )
 
-const NO_RATE = /^Money in (.+) is left out where it has no exchange rate\.$/
-const currenciesIn = (warnings: unknown[]) => warnings.flatMap(w => NO_RATE.exec(String(w))?.[1].split(', ') ?? [])
+/** Warnings with one code say the same, if with other numbers. */
+const kindOf = (text: string) => noteOf(text)?.code || text
 
-/** Returns each warning once, unless it was `said` already. Those about missing exchange rates become one. */
+/** Returns the warnings that matter, one of each kind, unless that was `said` already. */
 export function unsaid(warnings: unknown[], said: string[] = []) {
-  const codes = [...new Set(currenciesIn(warnings))].filter(code => !currenciesIn(said).includes(code)).sort()
-  const others = [...new Set(warnings)].filter(w => w && !said.includes(w as string) && !NO_RATE.test(String(w)))
-  const rates = codes.length ? [`Money in ${codes.join(', ')} is left out where it has no exchange rate.`] : []
-  return [...others.map(String), ...rates]
+  const kinds = new Set(material(said).map(kindOf))
+  return material(warnings).filter(text => !kinds.has(kindOf(text)) && kinds.add(kindOf(text)))
 }
 
-/** Shows what a reader must know in order not to misread a panel. */
-export function Warnings({ of = [] }: { of?: unknown[] }) {
-  const text = unsaid(of).map(sentenceOf).join(' ').replaceAll('Weir ', 'weir ')
+/** The server's warnings that each Warnings on the page has, in the order in which they were first drawn. */
+const onPage = signal<Record<string, string[]>>({})
+
+/**
+ * Shows what a reader must know in order not to misread a figure, unless the page already says it. In a panel's strip,
+ * it puts the rest, and the texts of `about`, behind the panel's menu.
+ */
+export function Warnings({ of = [], about = [] }: { of?: unknown[]; about?: unknown[] }) {
+  const id = useId()
+  const explain = useContext(Explain)
+  const place = Object.keys(onPage.value).indexOf(id)
+  const before = Object.values(onPage.value).filter((_, i) => place < 0 || i < place)
+  const shown = unsaid(of, before.flat())
+  const shared = material(of).filter(noteOf)
+  const rest = [...of, ...about].filter(text => !shown.includes(text as string))
+  useLayoutEffect(() => void (onPage.value = { ...onPage.peek(), [id]: shared }), [shared.join()])
+  useLayoutEffect(() => explain?.(rest), [rest.join()])
+  useLayoutEffect(
+    () => () => {
+      onPage.value = Object.fromEntries(Object.entries(onPage.peek()).filter(([key]) => key !== id))
+      explain?.([])
+    },
+    [],
+  )
+  const text = shown.map(sentenceOf).join(' ')
   return text ? (
     <div class="strip info metric-caveats">
       <Icon name="warn" size="14" />

@@ -1,0 +1,40 @@
+// A panel's one menu: its page's actions, its table and file, and what there is to know about its figures.
+import { useState } from 'preact/hooks'
+import { Fragment, h } from '../html.js'
+import { Dialog, sentenceOf } from '../parts.js'
+import { prose } from '../say.js'
+import { flip, isTabled, save } from '../table.js'
+import { Menu, type MenuItem } from './menu.js'
+
+interface Props {
+  id: string
+  title: string
+  table?: () => unknown
+  ready: boolean
+  menu: MenuItem[]
+  about: string[]
+}
+
+export function PanelMenu({ id, title, table, ready, menu, about }: Props) {
+  const [isOpen, setOpen] = useState(false)
+  const items = [
+    ...menu,
+    table && { label: isTabled(id) ? 'Hide the table' : 'Show as a table', icon: 'table', onClick: () => flip(id) },
+    table && { label: 'Save as CSV', icon: 'save', disabled: !ready, onClick: () => save(table) },
+    about.length > 0 && { label: 'About these figures', icon: 'report', onClick: () => setOpen(true) },
+  ]
+  return (
+    <>
+      <Menu name={'More about ' + title} items={items} />
+      {isOpen && (
+        <Dialog title={title} onClose={() => setOpen(false)}>
+          <div class="col form">
+            {about.map(text => (
+              <p key={text}>{prose(sentenceOf(text))}</p>
+            ))}
+          </div>
+        </Dialog>
+      )}
+    </>
+  )
+}
