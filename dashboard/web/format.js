@@ -175,6 +175,12 @@ export function exact(m) {
   return moneyOf((m.amount.startsWith('-') ? '-' : '') + digits.slice(0, at) + (m.exponent ? '.' + digits.slice(at) : ''), m.currency, m.exponent)
 }
 
+/** Formats a figure like `exact`, but without cents from 10,000, where they only make it harder to read. */
+export function figureMoney(m) {
+  const v = m?.currency && !m.unknown ? major(m.amount, m.exponent) : 0
+  return Math.abs(v) >= 10_000 ? moneyOf(v.toFixed(), m.currency) : exact(m)
+}
+
 /** A decimal text in a currency. */
 export function moneyOf(decimal, currency, exponent = (decimal.split('.')[1] ?? '').length) {
   try {

@@ -3,14 +3,19 @@ import { sentence } from '../say.js'
 
 const countries = new Intl.DisplayNames('en', { type: 'region' })
 const SPECIAL = new Map(Object.entries({ '(none)': 'Unknown', '(other)': 'Others', dispatched: 'shipped' }))
-const BRANDS = new Map(
-  Object.entries({ paypal: 'PayPal', apple_pay: 'Apple Pay', google_pay: 'Google Pay', ideal: 'iDEAL', jcb: 'JCB' }),
-)
+const BLANKS = new Map(Object.entries({ coupon: 'No coupon', card_brand: 'Unknown, or no card' }))
+/** Brands and abbreviations, whose capitals can't be derived from a code. */
+const SPELLINGS = 'PayPal|Apple Pay|Google Pay|iDEAL|JCB|SEPA|CVC|POS|DHL|DPD|GLS|UPS|USPS|FedEx'.split('|')
 /** Other fields have the shop's own values, such as coupons, which stay as they were sent. */
-const CODES = ['method', 'card_brand', 'customer_type', 'decline_reason']
+const CODES = /^(method|card_brand|card_funding|customer_type|decline_code|category|carrier|channel|state|\w*reason)$/
+
+const spelled = (words: string) => SPELLINGS.find(one => one.toLowerCase() === words.toLowerCase())
 
 /** Returns a field's value as people say it. Addresses, files and the API keep the value itself. */
 export function nameOf(field: string, value: string): string {
-  if (field === 'country' && /^[A-Z]{2}$/.test(value)) return countries.of(value) ?? value
-  return SPECIAL.get(value) ?? (CODES.includes(field) ? (BRANDS.get(value) ?? sentence(value)) : value)
+  if (field.endsWith('country') && /^[A-Z]{2}$/.test(value)) return countries.of(value) ?? value
+  const special = (value === '(none)' && BLANKS.get(field)) || SPECIAL.get(value)
+  if (special || !CODES.test(field) || value !== value.toLowerCase()) return special ?? value
+  const words = sentence(value)
+  return spelled(words) ?? words.replace(/\S+/g, word => spelled(word) ?? word)
 }
