@@ -4,7 +4,7 @@ import { offset } from './format.js'
 /**
  * What a panel shows, as a table: {name, head, rows}. head: of each column {word, write?, r?} or its word; rows:
  * lists of values, times as numbers of ms in columns with time: true. write(value, row) says how the table tells a
- * value; the file has it as it is.
+ * value; the file has it as it is, or with the column's `decimals` as its decimal places.
  */
 const column = c => typeof c === 'string' ? { word: c } : c
 
@@ -27,9 +27,11 @@ export function time(value) {
 
 export function csv({ head, rows, warnings = [] }) {
   const columns = head.map(column)
-  if (warnings.length) // in a column of their own, so that they stay with the numbers and break no sum
-    return csv({ head: [...head, 'Warning'],
-      rows: rows.map((row, i) => [...row.slice(0, head.length), i ? null : [...new Set(warnings)].join(' ')]) })
-  const cells = row => columns.map((c, i) => cell(c.time && row[i] != null ? time(row[i]) : row[i]))
-  return [columns.map(c => cell(c.word)), ...rows.map(cells)].map(r => r.join(',')).join('\r\n') + '\r\n'
+  const written = (c, v) => c.decimals != null && typeof v === 'number' ? v.toFixed(c.decimals)
+    : cell(c.time && v != null ? time(v) : v)
+  const cells = row => columns.map((c, i) => written(c, row[i]))
+  // After an empty row, a spreadsheet leaves the notes out when it sorts or adds up the table.
+  const notes = [...new Set(warnings)].map(text => [cell('Note: ' + text)])
+  return [columns.map(c => cell(c.word)), ...rows.map(cells), ...notes.length ? [[], ...notes] : []]
+    .map(r => r.join(',')).join('\r\n') + '\r\n'
 }

@@ -70,8 +70,10 @@ type putBoardInput struct {
 }
 
 type goalBody struct {
-	Target   float64 `json:"target" exclusiveMinimum:"0" maximum:"1e15" example:"5000" doc:"money is in major units"`
+	Target   float64 `json:"target" minimum:"0" maximum:"1e15" example:"5000" doc:"in major units; 0 for none"`
 	Currency string  `json:"currency,omitempty" pattern:"^[A-Z]{3}$" doc:"for money; by default, the chart's"`
+
+	Months map[string]float64 `json:"months,omitzero" required:"false" maxProperties:"120" doc:"kept if omitted"`
 }
 
 type putGoalInput struct {
@@ -182,7 +184,11 @@ func (s *Routes) changeGoal(ctx context.Context, in *GoalChange,
 
 func (s *Routes) putGoal(ctx context.Context, in *putGoalInput) (*goalsOutput, error) {
 	return s.changeGoal(ctx, &in.GoalChange, func(d *rulebook.Document, was goal) error {
-		return putGoal(d, goal{Metric: was.Metric, Where: was.Where, Target: in.Body.Target, Currency: in.Body.Currency})
+		was.Target, was.Currency, was.Version = in.Body.Target, in.Body.Currency, ""
+		if in.Body.Months != nil {
+			was.Months = in.Body.Months
+		}
+		return putGoal(d, was)
 	})
 }
 

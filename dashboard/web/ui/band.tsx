@@ -12,7 +12,9 @@ export interface Point extends Pick<api.Point, 'start' | 'end' | 'value' | 'norm
   count?: number
   /** For a rolling value: the start of the period that it covers, in milliseconds. It is drawn at its end. */
   covers?: number
-  previous?: Pick<api.Previous, 'value'>
+  previous?: Pick<api.Previous, 'value'> & { start?: string }
+  /** In a chart of several lines: the value of each. */
+  lines?: (number | null)[]
 }
 
 export interface BandProps {
@@ -37,8 +39,10 @@ export interface BandProps {
   periods?: { from: string; to?: string | null }[]
   /** A fixed limit, drawn as a horizontal line. */
   limit?: number
-  /** The name of the dashed line, which shows each point's `previous`. */
+  /** The name of the pale line, which shows each point's `previous`. */
   previous?: string
+  /** The names of the points' `lines`, which are drawn instead of their values. */
+  lines?: string[]
   /** Shades the area under the line. */
   filled?: boolean
   compact?: boolean
@@ -46,8 +50,7 @@ export interface BandProps {
   onPick?: (from: number, to: number) => void
 }
 
-interface Slot {
-  covers?: number
+interface Slot extends Pick<Point, 'covers' | 'lines' | 'previous'> {
   start: number
   end: number
   value: number | null
@@ -82,8 +85,8 @@ function slotsOf(points: Point[], first: number, end: number, now: number, addit
   for (const p of points) {
     const start = ms(p.start)
     fill(slots.at(-1)?.end ?? first, start)
-    const value = numeric(p.value) ?? empty(start)
-    slots.push({ start, end: ms(p.end), value, before: numeric(p.previous?.value), normal: p.normal, covers: p.covers })
+    const value = p.lines ? null : (numeric(p.value) ?? empty(start))
+    slots.push({ ...p, start, end: ms(p.end), value, before: numeric(p.previous?.value) })
   }
   fill(slots.at(-1)!.end, end)
   return slots
@@ -154,7 +157,7 @@ export function BandChart(props: BandProps) {
     e.preventDefault()
   }
   const middle = chosen ? frame.x(position(chosen)) : 0
-  const title = chosen && windowWord(start, chosen.end - start)
+  const title = chosen && windowWord(start, chosen.end - start) + (props.lines && chosen.end > now ? ', so far' : '')
   return (
     <>
       <div
@@ -187,9 +190,12 @@ export function BandChart(props: BandProps) {
             >
               <div class="muted">{title}</div>
               <table>
-                {rows.map(([name, text]) => (
+                {rows.map(([name, text], i) => (
                   <tr>
-                    <td>{name}</td>
+                    <td>
+                      {props.lines && <i class={'band-key band-s' + i} />}
+                      {name}
+                    </td>
                     <td>{text}</td>
                   </tr>
                 ))}
@@ -206,34 +212,51 @@ export function BandChart(props: BandProps) {
 }
 
 /** Returns the rows of a window's tooltip. */
-function describe(s: Slot, { format, previous, marks = [] }: BandProps, now: number): string[][] {
+function describe(s: Slot, { format, previous, lines, marks = [] }: BandProps, now: number): string[][] {
+  if (lines) return lines.map((name, i) => [name, s.lines?.[i] == null ? '–' : format(s.lines[i])])
   const inside = marks.filter(m => ms(m.time) >= s.start && ms(m.time) < s.end)
   return [
     s.value != null && [s.end > now ? 'So far' : 'Actual', format(s.value)],
     s.normal && ['Normal', `${format(s.normal.low)} to ${format(s.normal.high)}`],
-    s.before != null && [previous ?? 'Previous period', format(s.before)],
+    s.before != null && [
+      s.previous?.start && s.end - s.start < 2 * DAY
+        ? windowWord(ms(s.previous.start), s.end - s.start)
+        : (previous ?? 'Previous period'),
+      format(s.before),
+    ],
     ...inside.map(m => [m.text, clock(ms(m.time))]),
   ].filter(row => !!row)
 }
 
-/** Lays out the axes. */
-function frameOf(props: BandProps, slots: Slot[], first: number, end: number, width: number, height: number) {
-  const values = slots.flatMap(s => [s.value ?? 0, s.before ?? 0, s.normal?.high ?? 0])
-  const least = Math.min(props.limit ?? 0, ...values)
+/** Returns the ends and the ticks of an axis of values. */
+export function scaleOf(values: number[], props: Pick<BandProps, 'format' | 'unit'>, height: number) {
+  const least = Math.min(0, ...values)
   // If the axis has two sides, each needs room for its label.
-  const highest = Math.max(props.limit ?? 0, -least / 5, ...values)
+  const highest = Math.max(-least / 5, ...values)
   const isLow = height < 170
   const round = nice(highest)
   // Half of an odd count, such as 7.5 orders, is no use as a tick.
   const halves = round > 1 && round % 2 ? 1 : 2
   const [max, count]: number[] =
     props.unit === 'seconds' ? durationAxis(highest, isLow ? 2 : 5) : [round, isLow ? halves : parts(round)]
-  // A slight dip below zero, such as a night's refunds, isn't worth a part of the axis.
-  const min = least < -max / 50 ? -nice(Math.max(-least, max / 5)) : 0
-  const levels = min ? [min, 0, max] : Array.from({ length: count + 1 }, (_, i) => (max * i) / count)
+  // A dip below zero, such as a night's refunds, gets only the room that it needs, and no tick.
+  const isDeep = least < -max / 4
+  const min = isDeep ? -nice(-least) : least
+  const levels = isDeep ? [min, 0, max] : Array.from({ length: count + 1 }, (_, i) => (max * i) / count)
   const labelled = levels.map(value => ({ value, text: props.format(value, max) }))
   // A tick is left out if its label is rounded to that of a neighbor.
   const ticks = labelled.filter((t, i) => !i || (t.text !== labelled[i + 1]?.text && t.text !== labelled[0].text))
+  return { min, max, ticks }
+}
+
+/** Lays out the axes. */
+function frameOf(props: BandProps, slots: Slot[], first: number, end: number, width: number, height: number) {
+  const values = slots.flatMap(s => s.lines ?? [s.value, s.before, s.normal?.high])
+  const { min, max, ticks } = scaleOf(
+    [props.limit, ...values].map(v => v ?? 0),
+    props,
+    height,
+  )
   const left = Math.max(...ticks.map(t => t.text.length * CHAR_WIDTH + 10))
   const top = props.since || props.marks?.length ? 22 : 10
   const [right, base] = [width - RIGHT, height - BOTTOM]
@@ -252,7 +275,7 @@ function Plot(props: BandProps & { slots: Slot[]; frame: ReturnType<typeof frame
   const xy = (s: Slot | undefined, v: number | null | undefined): XY | null =>
     s && v != null ? [x(position(s)), y(v)] : null
   const affected = (s?: Slot) => !!s && s.end > since && s.start < until
-  // An unfinished window is a ring apart from the line, because a line to it would look like a fall.
+  // The line to an unfinished window is dotted, because a solid one would look like a fall.
   const partial = (s: Slot) => props.additive && s.end > now
   const drawn = slots.filter(s => !partial(s))
   const last = drawn.filter(s => s.value != null).at(-1)
@@ -267,9 +290,11 @@ function Plot(props: BandProps & { slots: Slot[]; frame: ReturnType<typeof frame
   // A day or a month is named below its point, and a time at its moment.
   const tick = (t: number) => x(step >= DAY && Math.round(step / DAY) !== 7 ? t + step / 2 : t)
   const visible = (t: number) => t >= first && t < end
+  // A day's point is at noon, so an evening's mark would seem to belong to the next day.
+  const snap = (t: number) => (step > DAY / 2 ? position(slots.find(s => s.end > t) ?? slots.at(-1)!) : t)
   const marks = (props.marks ?? [])
     .filter(m => visible(ms(m.time)))
-    .map(m => ({ x: x(ms(m.time)), word: m.text.replace(/^(.{27}).{2,}/su, '$1…') }))
+    .map(m => ({ x: x(snap(ms(m.time))), word: m.text.replace(/^(.{27}).{2,}/su, '$1…') }))
   return (
     <svg viewBox={`0 0 ${right + RIGHT} ${base + BOTTOM}`} aria-hidden="true">
       <pattern id={hatch} width="5" height="5" patternUnits="userSpaceOnUse" patternTransform="rotate(45)">
@@ -305,7 +330,7 @@ function Plot(props: BandProps & { slots: Slot[]; frame: ReturnType<typeof frame
       <path fill={`url(#${hatch})`} d={missing} />
       <path class="lg-dash" fill="none" d={line(slots.map(s => xy(s, s.before)))} />
       {limit != null && <path class="band-limit" d={`M${left} ${y(limit)}H${right}`} />}
-      {visible(now) && right - x(now) > 36 && (
+      {visible(now) && now < slots.at(-1)!.start && right - x(now) > 36 && (
         <>
           <path class="band-axis" d={`M${x(now)} ${top}V${base}`} />
           <text x={x(now) + 6} y={top + 12}>
@@ -322,13 +347,22 @@ function Plot(props: BandProps & { slots: Slot[]; frame: ReturnType<typeof frame
         )}
       />
       <path class="band-line bad" d={line(drawn.map(s => (affected(s) ? xy(s, s.value) : null)))} />
+      {props.lines
+        ?.map((_, i) => {
+          const of = (some: Slot[]) => line(some.map(s => xy(s, s.lines?.[i])))
+          return (
+            <g class={'band-s' + i}>
+              <path class="band-line" d={of(drawn)} />
+              <path class="band-open" d={of(slots.slice(Math.max(0, drawn.length - 1)))} />
+            </g>
+          )
+        })
+        .reverse()}
+      {ring && <path class="band-open" d={line([dot, ring])} />}
       {ring && <circle class="band-ring" cx={ring[0]} cy={ring[1]} r="3" />}
-      {ring && !props.compact && (
-        <text x={ring[0] - 8} y={Math.max(top + 12, ring[1] - 6)} text-anchor="end">
-          so far
-        </text>
+      {dot && (!ring || affected(last)) && (
+        <circle class={affected(last) ? 'band-dot bad' : 'band-dot'} cx={dot[0]} cy={dot[1]} r="3.5" />
       )}
-      {dot && <circle class={affected(last) ? 'band-dot bad' : 'band-dot'} cx={dot[0]} cy={dot[1]} r="3.5" />}
       {marks.map(m => (
         <>
           <path class="mark-l" d={`M${m.x} ${top}V${base}`} />

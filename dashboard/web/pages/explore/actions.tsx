@@ -1,12 +1,13 @@
 // What can be done with a view: share it, monitor it, and add it to a board.
 import { at } from '../../base.js'
 import { Fragment, h } from '../../html.js'
-import { Icon } from '../../icons.js'
 import { tell } from '../../notice.js'
 import { copy } from '../../parts.js'
 import { session } from '../../session.js'
 import { AlertMe } from '../../ui/metric/alertme.js'
 import { curl } from '../../ui/curl.js'
+import { Menu } from '../../ui/menu.js'
+import type { Drawing } from '../../ui/metric/drawings.js'
 import { AddToBoard } from '../../ui/metric/addtoboard.js'
 import { addressWith } from '../../ui/metric/controls.js'
 import { chartPath, figuresPath, iso } from '../../ui/metric/load.js'
@@ -30,27 +31,21 @@ function Share({ view, period }: { view: View; period: Period }) {
   }
   const paths = [chartPath(view, period), ...(view.by.length ? [figuresPath(view, period, view.by)] : [])]
   const commands = paths.map(path => curl(absolute(path), !!session.value?.required))
-  return (
-    <>
-      <button class="btn s" onClick={() => put('Link', absolute(addressWith(times)))}>
-        <Icon name="link" size="12" />
-        Copy link
-      </button>
-      <button class="btn s hide-s" onClick={() => put('Command', commands.join('\n'))}>
-        <Icon name="code" size="12" />
-        Copy as curl
-      </button>
-    </>
-  )
+  const items = [
+    { label: 'Copy link', icon: 'link', onClick: () => put('Link', absolute(addressWith(times))) },
+    { label: 'Copy as curl, for developers', icon: 'code', onClick: () => put('Command', commands.join('\n')) },
+  ]
+  return <Menu label="Share" class="btn s" items={items} />
 }
 
-export function Actions({ view, period }: { view: View; period: Period | null }) {
-  const { metric, where, quantile } = view
+export function Actions({ view, period, draw }: { view: View; period: Period | null; draw?: Drawing }) {
+  const { metric, where, quantile, by } = view
+  const split = draw && { show: 'table' as const, by, ...(draw !== 'list' && { draw }) }
   return (
     <>
       {period && <Share view={view} period={period} />}
       {metric.kind !== 'top' && <AlertMe metric={metric.name} where={byLabel(where)} quantile={Number(quantile)} />}
-      <AddToBoard of={{ show: 'chart', ...pinOf(view) }} />
+      <AddToBoard of={{ show: 'chart', ...pinOf(view), ...split }} />
     </>
   )
 }

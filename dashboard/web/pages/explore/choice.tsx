@@ -18,11 +18,13 @@ import { SearchField } from '../../ui/search.js'
 import { TOPICS, isDetail, topicOf } from '../../ui/topics.js'
 
 const QUESTIONS = [
+  ['Sales by country', SALES, 'country'],
   ['Sales by payment method', SALES, 'method'],
   ['Best products', 'product_sales', 'product'],
   ['Best customers', SALES, 'customer'],
   ['Sales by seller', 'product_sales', 'seller_id'],
   ['Busiest hours', 'orders', 'hour_of_day'],
+  ['Orders by weekday and hour', 'orders', 'weekday,hour_of_day'],
   ['Slowest carriers', 'time_to_deliver', 'carrier,region', '-value'],
   ['On-time deliveries by region', 'on_time_rate', 'region'],
 ]
@@ -95,7 +97,6 @@ export function Choice({ catalogue, missing }: { catalogue: Catalogue; missing?:
     <>
       <div class="head">
         <h1>Explore</h1>
-        <p>Choose a figure, then split and filter it by any field</p>
         <span class="sp"></span>
         <SearchField
           label="Search figures"

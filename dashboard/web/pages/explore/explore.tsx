@@ -7,6 +7,7 @@ import { route, to } from '../../router.js'
 import { lazy } from '../../ui/lazy.js'
 import { MetricChart } from '../../ui/metric/chart.js'
 import { Controls, change, zoom } from '../../ui/metric/controls.js'
+import { drawingsOf } from '../../ui/metric/drawings.js'
 import { useWhy } from '../../ui/metric/explain.js'
 import { pageParams, useCatalogue, watermarkOf } from '../../ui/metric/load.js'
 import type { Catalogue } from '../../ui/metric/load.js'
@@ -16,11 +17,13 @@ import { isOffered, titleOf } from '../../ui/figures.js'
 import { NoOrders, hasOrders } from '../../ui/noorders.js'
 import { fieldsOf, pageView } from '../../ui/metric/view.js'
 import type { View } from '../../ui/metric/view.js'
+import { spanWord } from '../../ui/metric/words.js'
 
 const Actions = lazy(() => import('./actions.js').then(m => m.Actions))
 const Choice = lazy(() => import('./choice.js').then(m => m.Choice))
 const Entries = lazy(() => import('../../ui/metric/entries.js').then(m => m.Entries))
 const Split = lazy(() => import('./split.js').then(m => m.Split))
+const SplitControls = lazy(() => import('./split.js').then(m => m.SplitControls))
 
 const USUAL_FIELDS = ['country', 'region', 'channel', 'method']
 const VARIETY = '/v1/facts/orders?' + query({ value: USUAL_FIELDS.map(field => `${field}=distinct(${field})`) })
@@ -54,6 +57,14 @@ const categoryNote = ({ metric: { table = 'items' }, where }: View) =>
     ? 'This is the order’s own category, which it may not have. Filter by Main category to use its largest item’s.'
     : ''
 
+/** Returns how to draw the split that the address asks for, if any. An address that sorts rows means the list. */
+function drawingOf(view: View) {
+  const { params } = route.value
+  if (!params.get('by') || !view.by.length) return undefined
+  const [all, asked] = [drawingsOf(view), params.get('draw') ?? (params.get('sort') && 'list')]
+  return all.find(one => one === asked) ?? all[0]
+}
+
 function One({ view, catalogue, canSplit }: { view: View; catalogue: Catalogue; canSplit: boolean }) {
   const { metric } = view
   const period = periodOf(view, watermarkOf(catalogue, view))
@@ -61,28 +72,20 @@ function One({ view, catalogue, canSplit }: { view: View; catalogue: Catalogue; 
   const orders = period && ordersOf(period, view.where)
   const why = useWhy(view, catalogue, change)
   const successor = !isOffered(metric.name) && figureOf(metric.name)?.replaced_by
-  const links = period && (
-    <>
-      {orders && (
-        <a class="link" href={orders}>
-          Show orders
-        </a>
-      )}
-      <span class="sp"></span>
-      <span class="hide-s">
-        {period.step.name === 'day' ? 'Click a day, or drag, to zoom in' : 'Drag across the chart to zoom in'}
-      </span>
-    </>
+  const draw = drawingOf(view)
+  const split = period && canSplit && view.by.length > 0 && (
+    <Split {...{ view, draw, catalogue }} when={spanWord(period)} />
   )
   return (
     <>
       <div class="head wrap">
-        <a class="btn s sq" href={withRange('/explore')} aria-label="All figures">
-          <Icon name="undo" size="14" />
+        <a class="btn s" href={withRange('/explore')}>
+          <Icon name="left" size="12" />
+          All figures
         </a>
         <h1 class="ell">{titleOf(metric.name)}</h1>
         <span class="sp"></span>
-        <Actions view={view} period={period} />
+        <Actions view={view} period={period} draw={draw} />
       </div>
       <p class="muted explore-help">
         {metric.description}{' '}
@@ -96,13 +99,16 @@ function One({ view, catalogue, canSplit }: { view: View; catalogue: Catalogue; 
           </>
         )}
       </p>
-      <Controls view={view} period={period} catalogue={catalogue} />
+      <Controls view={view} period={period} catalogue={catalogue}>
+        {fieldsOf(metric).length > 0 && <SplitControls view={view} draw={draw} />}
+      </Controls>
       {metric.table && !hasOrders() ? (
         <section class="panel pad">
           <NoOrders />
         </section>
       ) : (
         <div class="grid">
+          {draw && split}
           <MetricChart
             id="p-chart"
             title="Over time"
@@ -110,12 +116,12 @@ function One({ view, catalogue, canSplit }: { view: View; catalogue: Catalogue; 
             catalogue={catalogue}
             note={categoryNote(view)}
             {...why}
-            footer={links}
+            menu={[orders && { label: 'Show orders', icon: 'box', href: orders }]}
             onPick={zoom}
           >
             {chart => metric.kind === 'top' && <Entries view={view} chart={chart} limit={20} />}
           </MetricChart>
-          {period && canSplit && fieldsOf(metric).length > 0 && <Split view={view} catalogue={catalogue} />}
+          {!draw && split}
         </div>
       )}
     </>

@@ -1,5 +1,4 @@
 // A figure by one or two fields, as a sortable table. A row's name filters, and its numbers link to their orders.
-import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
 import type * as api from 'weir/api'
 import * as f from '../../format.js'
@@ -7,7 +6,9 @@ import { h } from '../../html.js'
 import { Asked, Panel, State } from '../../parts.js'
 import { Bar, Sortable, sorted } from '../sortable.js'
 import type { Column } from '../sortable.js'
-import { AddToBoard } from './addtoboard.js'
+import { filtersOf, keyOf, orderOf, titleOfRow } from './axes.js'
+import { isSequence } from './drawings.js'
+import { fileOf } from './splitfile.js'
 import { Change } from './change.js'
 import { Behind, Warnings } from '../notes.js'
 import { MAX_ROWS, loadFigures, useLoaded } from './load.js'
@@ -16,19 +17,12 @@ import { useOrdersLink } from './orders.js'
 import type { Period } from './period.js'
 import { rank } from './ranking.js'
 import type { Row } from './ranking.js'
-import { isAboutUnpaid, titleOf } from '../figures.js'
+import { titleOf } from '../figures.js'
 import { nameOf } from '../names.js'
-import { comparisonWord, formatOf, hasNormal, inFile, isAdditive, isAverage, pinOf } from './view.js'
+import { comparisonWord, formatOf, hasNormal, isAdditive, isAverage } from './view.js'
 import type { Filter, View } from './view.js'
 
 const FIRST_ROWS = 12
-const WEEKDAYS = ['Monday', 'Tuesday', 'Wednesday', 'Thursday', 'Friday', 'Saturday', 'Sunday']
-
-/** Returns the view's filters, narrowed to one row. */
-const filtersOf = (view: View, row: Row): Filter[] => [
-  ...view.where.filter(([label]) => !view.by.includes(label)),
-  ...view.by.map((label): Filter => [label, row.labels[label]]),
-]
 
 /** Finds each row's most common reason for an unsuccessful payment. Returns null for other metrics. */
 async function loadReasons(get: Get, view: View, period: Period, catalogue: api.MetricsOutputBody) {
@@ -46,11 +40,6 @@ async function loadReasons(get: Get, view: View, period: Period, catalogue: api.
   }
   return reasons
 }
-
-const keyOf = (view: View, labels: Row['labels']) => JSON.stringify(view.by.map(label => labels[label]))
-
-const titleOfRow = (view: View, { labels, name }: Row) =>
-  view.by.map(label => (label === 'product_id' && name) || nameOf(label, labels[label])).join(' · ')
 
 const differenceOf = ({ value, base }: Row) => (value == null || base == null ? null : value - base)
 
@@ -73,7 +62,7 @@ interface Props {
   narrow: (where: Filter[]) => string
 }
 
-function useColumns({ view, narrow }: Props, data?: Rows | null): Column<Row>[] {
+function useColumns({ view, narrow }: Props, data?: Rows | null, sort?: string | null): Column<Row>[] {
   const ordersOf = useOrdersLink(view)
   if (!data) return []
   const { rows, reasons, compared, period, earlier, answer } = data
@@ -89,7 +78,7 @@ function useColumns({ view, narrow }: Props, data?: Rows | null): Column<Row>[] 
       name: 'name',
       word: view.by.map(titleOf).join(' · '),
       text: true,
-      value: row => (view.by[0] === 'weekday' ? WEEKDAYS.indexOf(row.labels.weekday) : '') + titleOfRow(view, row),
+      value: row => orderOf(view.by, row),
       cell: row => (
         <a class="plain" href={narrow(filtersOf(view, row))} title={'Filter by ' + titleOfRow(view, row)}>
           {isComparable && most > 0 && <Bar share={(row.value ?? 0) / most} />}
@@ -99,7 +88,7 @@ function useColumns({ view, narrow }: Props, data?: Rows | null): Column<Row>[] 
     },
     {
       name: 'value',
-      word: 'Value',
+      word: titleOf(view.metric.name),
       value: row => row.value,
       cell: row => (
         <span class={'b' + (row.few ? ' muted' : row.clear && row.loss > 0 ? ' bad' : '')}>
@@ -134,7 +123,7 @@ function useColumns({ view, narrow }: Props, data?: Rows | null): Column<Row>[] 
         few || value == null || base == null
           ? null
           : (value - base) / (view.metric.unit === 'ratio' ? 1 : Math.abs(base) || 1e-9),
-      cell: row => (row.few ? <span class="muted sm">too few</span> : <Change view={view} row={row} />),
+      cell: row => !row.few && <Change view={view} row={row} />,
     },
     // The change of a rate is in points, and so is absolute already.
     compared &&
@@ -165,9 +154,10 @@ function useColumns({ view, narrow }: Props, data?: Rows | null): Column<Row>[] 
           </span>
         ),
     },
-    view.metric.kind !== 'count' && {
+    // An average of few events says little. A total has this column only if an address sorts by it.
+    (isAverage(view) || !!sort?.endsWith('events')) && {
       name: 'events',
-      word: 'Events',
+      word: 'Based on',
       minor: compared,
       value: row => row.count,
       cell: row => (
@@ -178,27 +168,6 @@ function useColumns({ view, narrow }: Props, data?: Rows | null): Column<Row>[] 
     },
   ]
   return columns.filter(c => !!c)
-}
-
-function fileOf(view: View, rows: Row[], warnings: string[]) {
-  const isMoney = view.metric.unit === 'money' && !view.by.includes('currency')
-  const isNamed = rows.some(r => r.name)
-  return {
-    name: [view.metric.name, 'by', ...view.by].join('-'),
-    warnings,
-    head: [
-      ...view.by.map(titleOf),
-      ...(isNamed ? ['Name'] : []),
-      ...(isMoney ? ['Currency'] : []),
-      ...[titleOf(view.metric.name), view.compare === 'none' ? 'Comparison' : comparisonWord(view), 'Events'],
-    ],
-    rows: rows.map(r => [
-      ...view.by.map(label => r.labels[label]),
-      ...(isNamed ? [r.name] : []),
-      ...(isMoney ? [r.currency] : []),
-      ...[inFile(view, r.exponent, r.value), inFile(view, r.exponent, r.base), r.count],
-    ]),
-  }
 }
 
 /** Shows the worst rows only, without a frame. */
@@ -214,42 +183,30 @@ export function WorstRows(props: Props) {
 }
 
 interface PanelProps extends Props {
-  choice?: ComponentChildren
-  /** A chart of the same figure already says which orders aren't known to be paid. */
-  hasChart?: boolean
+  frame: Parameters<typeof Panel>[0]
   /** A column's name, after a minus for descending order, or `worst`. */
   sort?: string | null
   onSort: (sort: string) => void
 }
 
-export function Breakdown({ view: asked, catalogue, narrow, choice, hasChart, sort: chosen, onSort }: PanelProps) {
+export function Breakdown({ view: asked, catalogue, narrow, frame, sort: chosen, onSort }: PanelProps) {
   const view = asked.compare === 'normal' && !hasNormal(asked, asked.by) ? { ...asked, compare: 'week' } : asked
   const loaded = useLoaded(view, catalogue, loadRows)
   const [isOpen, setOpen] = useState(false)
   const { data } = loaded
-  const columns = useColumns({ view, catalogue, narrow }, data)
+  const columns = useColumns({ view, catalogue, narrow }, data, chosen)
   const rows = data?.rows ?? []
   const more = Math.min(MAX_ROWS, rows.length) - FIRST_ROWS
-  const isSequence = /^(hour_of_day|weekday|month|first_order_month|months_since_first_order)$/.test(view.by[0])
-  const isRanked = isAverage(view) || (data?.compared && view.compare === 'normal') || view.by.includes('currency')
-  const sort = chosen || (isSequence ? 'name' : isRanked ? 'worst' : '-value')
+  const isRanked = isAverage(view) || view.by.includes('currency')
+  const sort = chosen || (isSequence(view.by[0]) ? 'name' : isRanked ? 'worst' : '-value')
   const cut = `Only the ${MAX_ROWS} largest rows are listed and sorted. Add a filter to see others.`
   const warnings = [...(data?.warnings ?? []), ...(data?.isCut ? [cut] : [])]
   if (rows.length && view.metric.table !== 'items' && rows.every(r => r.labels.category === '(none)'))
     warnings.push('These orders have no category of their own. Choose Main category to use their largest item’s.')
-  const worst = (data?.compared || isAverage(view)) && (
-    <button class="btn s" aria-pressed={sort === 'worst'} onClick={() => onSort(sort === 'worst' ? '-value' : 'worst')}>
-      Worst first
-    </button>
-  )
   return (
     <Panel
-      id="p-breakdown"
-      title="Breakdown"
-      span={12}
-      controls={[worst, <AddToBoard name="Breakdown" of={{ show: 'table', ...pinOf(view), by: view.by }} />]}
-      choice={choice}
-      strip={<Warnings of={warnings.filter(w => !hasChart || !isAboutUnpaid(w))} />}
+      {...frame}
+      strip={<Warnings of={warnings.filter(w => w !== cut || isOpen || sort !== '-value')} />}
       of={[{ ready: !!data }]}
       table={() => fileOf(view, sorted(rows, columns, sort), warnings)}
     >
@@ -264,7 +221,7 @@ export function Breakdown({ view: asked, catalogue, narrow, choice, hasChart, so
             onSort={onSort}
           />
         ) : (
-          <State icon="inbox" title="No events in this range" />
+          <State icon="inbox" title="None in this range" />
         )}
         {more > 0 && !isOpen && (
           <button class="btn s metric-more" onClick={() => setOpen(true)}>

@@ -1,7 +1,9 @@
 // A figure's change against its comparison.
-import { h } from '../../html.js'
+import { Fragment, h } from '../../html.js'
 import { Delta, points, relative } from '../../parts.js'
+import { Behind } from '../notes.js'
 import type { Row } from './ranking.js'
+import { formatOf } from './view.js'
 import type { View } from './view.js'
 
 /** Shows how far a value is from its base. Only differences that chance doesn't explain get a colour. */
@@ -12,3 +14,17 @@ export function Change({ view, row: { value, base, clear } }: { view: View; row:
   const text = isRate ? points(v) : base ? relative(v) : value ? 'new' : ''
   return <Delta v={v} text={text} good={clear ? (view.worse === 'up' ? -1 : 1) : 0} muted={!clear} />
 }
+
+/** Shows a change with its base, as in "↑ 21.9% vs €551,046". `when` names the base's period, and `href` lists it. */
+export const Versus = ({ view, row, when, href }: { view: View; row: Row; when?: string; href?: string | false }) =>
+  row.base == null ? null : (
+    <>
+      <Change view={view} row={row} />{' '}
+      <span class="muted sm" title={when}>
+        vs {row.normal && 'a normal '}
+        <Behind href={href}>
+          <span title={when}>{formatOf(view.metric, row)(row.base)}</span>
+        </Behind>
+      </span>
+    </>
+  )

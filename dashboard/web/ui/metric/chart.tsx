@@ -5,25 +5,25 @@ import type * as api from 'weir/api'
 import { useLive } from '../../api.js'
 import * as f from '../../format.js'
 import { Fragment, h } from '../../html.js'
-import { Icon } from '../../icons.js'
 import { Asked, Panel, State } from '../../parts.js'
 import { windowWord } from '../../chart.js'
 import { BandChart } from '../band.js'
 import { lazy } from '../lazy.js'
 import { hasRole } from '../../session.js'
 import { coverageNote } from '../../shop.js'
-import { Change } from './change.js'
+import { Versus } from './change.js'
 import { loadChart, useLoaded, watermarkOf } from './load.js'
 import type { Chart } from './load.js'
 import { Behind, Warnings } from '../notes.js'
 import { useOrdersLink } from './orders.js'
 import { overlaps, periodOf } from './period.js'
 import type { Period } from './period.js'
+import { timeFileOf } from './timefile.js'
 import { judge } from './ranking.js'
 import { NONE_KNOWN, titleOf } from '../figures.js'
-import { QUANTILES, comparisonWord, formatOf, inFile, isAverage, whereParam } from './view.js'
+import { QUANTILES, comparisonWord, formatOf, isAverage, whereParam } from './view.js'
 import type { View } from './view.js'
-import { caveatsOf, eventsWord, spanWord } from './words.js'
+import { caveatsOf, eventsWord, remarksOf, spanWord } from './words.js'
 
 const GoalDialog = lazy(() => import('./goal.js').then(m => m.GoalDialog))
 const MarksDialog = lazy(() => import('./marks.js').then(m => m.MarksDialog))
@@ -32,33 +32,16 @@ const Progress = lazy(() => import('./goal.js').then(m => m.Progress))
 type OrdersOf = ReturnType<typeof useOrdersLink>
 
 function tableOf(view: View, { points, warnings, figures: [total] }: Chart, ordersOf: OrdersOf) {
-  const isMoney = view.metric.unit === 'money'
-  const write = (v: number) => formatOf(view.metric, total)(isMoney ? v * 10 ** total.exponent : v)
-  const link = (v: number, [from, to]: number[]) => (
-    <Behind href={!!v && ordersOf({ from, to }, view.where)}>{write(v)}</Behind>
+  const link = (text: string, from: number, to: number) => (
+    <Behind href={ordersOf({ from, to }, view.where)}>{text}</Behind>
   )
-  const columns: [string, unknown[]][] = [
-    [titleOf(view.metric.name), points.map(p => p.value)],
-    ['Normal from', points.map(p => p.normal?.low)],
-    ['Normal to', points.map(p => p.normal?.high)],
-    [comparisonWord(view), points.map(p => p.previous?.value)],
-  ]
-  const used = columns.filter(([, values], i) => i === 0 || values.some(v => v != null))
-  const unit = isMoney ? ` (${total.currency})` : view.metric.unit === 'seconds' ? ' (seconds)' : ''
-  return {
-    name: view.metric.name,
-    warnings,
-    head: [
-      { word: 'From', time: true },
-      { word: 'To', time: true },
-      ...used.map(([word], i) => ({ word: word + unit, r: true, write: i ? write : link })),
-    ],
-    rows: points.map((p, i) => [
-      Date.parse(p.start),
-      Date.parse(p.end),
-      ...used.map(([, values]) => inFile(view, total.exponent, values[i])),
-    ]),
-  }
+  const columns = [
+    { word: titleOf(view.metric.name), values: points.map(p => p.value), link },
+    { word: 'Normal from', values: points.map(p => p.normal?.low) },
+    { word: 'Normal to', values: points.map(p => p.normal?.high) },
+    { word: comparisonWord(view), values: points.map(p => p.previous?.value) },
+  ].filter(({ values }, i) => i === 0 || values.some(v => v != null))
+  return { ...timeFileOf(view, total, points, columns), warnings }
 }
 
 interface TotalProps {
@@ -85,12 +68,9 @@ function Total({ view, chart, ordersOf }: TotalProps) {
   const { earlier, figures } = chart
   const row = judge(view, figures[0])
   const format = formatOf(view.metric, row)
-  const isDay = earlier && f.period(earlier.from, earlier.to) === f.day(earlier.from, true)
-  const against = row.normal
-    ? `against normal (${format(row.normal.low)} to ${format(row.normal.high)})`
-    : earlier
-      ? `${earlier.rough ? 'about ' : ''}${format(row.base)} ${isDay ? 'on' : 'in'} ${f.period(earlier.from, earlier.to)}`
-      : ({ normal: 'no normal range for this period', none: '' }[view.compare] ?? 'no earlier period to compare with')
+  const when = row.normal
+    ? `Normal is ${format(row.normal.low)} to ${format(row.normal.high)}`
+    : earlier && (earlier.rough ? 'Estimated for ' : '') + f.period(earlier.from, earlier.to)
   const coverage = coverageNote(chart.answer, eventsWord(view.metric.name))
   return (
     <>
@@ -101,12 +81,7 @@ function Total({ view, chart, ordersOf }: TotalProps) {
       </b>
       {view.metric.kind === 'quantiles' && <span>{QUANTILES[view.quantile as keyof typeof QUANTILES]}</span>}
       {coverage && <span class="pill warn">{coverage}</span>}
-      <Change view={view} row={row} />
-      {!overlaps(view.metric) && (
-        <span class="muted sm">
-          <Behind href={earlier && !earlier.rough && ordersOf(earlier, view.where)}>{against}</Behind>
-        </span>
-      )}
+      <Versus view={view} row={row} when={when} href={earlier && !earlier.rough && ordersOf(earlier, view.where)} />
     </>
   )
 }
@@ -120,6 +95,8 @@ interface Props {
   catalogue: api.MetricsOutputBody
   span?: number
   controls?: ComponentChildren
+  /** The first items of the panel's menu. */
+  menu?: unknown[]
   footer?: ComponentChildren
   /** Marks of the caller's own. */
   marks?: { time: string; text: string }[]
@@ -139,7 +116,7 @@ interface Props {
 export function MetricChart({
   view,
   catalogue,
-  controls,
+  menu = [],
   marks: own = [],
   note,
   bare,
@@ -162,9 +139,19 @@ export function MetricChart({
   const close = () => setDialog('')
   const chart = loaded.data
   const period = periodOf(view, watermarkOf(catalogue, view))
-  const when = period && `${spanWord(period)}, ${period.step.tz === 'UTC' ? 'UTC' : f.zoneWord()}`
+  const when = period && spanWord(period) + (period.step.tz === 'UTC' && f.zone() !== 'UTC' ? ', UTC' : '')
   const ordersOf = useOrdersLink(view)
-  const strip = <Warnings of={[note, chart && caveatsOf(view, bare ? { ...chart, warnings: [] } : chart)].flat()} />
+  const hints = [
+    chart?.earlier && `It is compared with ${f.period(chart.earlier.from, chart.earlier.to)}.`,
+    `Times are in ${period?.step.tz === 'UTC' ? 'UTC' : f.zoneWord()}.`,
+    onPick && 'Click the chart, or drag across it, to zoom in.',
+  ]
+  const strip = (
+    <Warnings
+      of={[note, chart && caveatsOf(view, bare ? { ...chart, warnings: [] } : chart)].flat()}
+      about={[...remarksOf(view), ...hints]}
+    />
+  )
   // A sliding window has one value and no history.
   const hasHistory = view.metric.windows.find(w => w.name === chart?.period.step.name)?.kind !== 'sliding'
   const body = chart && (
@@ -176,7 +163,7 @@ export function MetricChart({
       </p>
       {goal && <Progress goal={goal} view={view} catalogue={catalogue} />}
       {above?.(chart)}
-      {!chart.figures[0].count && <p class="muted sm">No events in this range.</p>}
+      {!chart.figures[0].count && <p class="muted sm">None in this range.</p>}
       {hasHistory && (
         <BandChart
           points={chart.points}
@@ -193,28 +180,17 @@ export function MetricChart({
       {children?.(chart)}
     </>
   )
-  const tool = (icon: string, word: string) => (
-    <button
-      class="btn ghost s sq"
-      aria-haspopup="dialog"
-      aria-label={`${word}: ${panel.title}`}
-      title={word}
-      onClick={() => setDialog(icon)}
-    >
-      <Icon name={icon} size="14" />
-    </button>
-  )
-  const tools = hasRole('analyst') && period && (
-    <>
-      {tool('flag', 'Add or remove marks')}
-      {mayHaveGoal && tool('goal', 'Set a monthly goal')}
-    </>
-  )
+  const mayChange = hasRole('analyst') && period
+  const items = [
+    ...menu,
+    mayChange && { label: 'Add or remove marks', icon: 'flag', onClick: () => setDialog('flag') },
+    mayChange && mayHaveGoal && { label: 'Set a monthly goal', icon: 'goal', onClick: () => setDialog('goal') },
+  ]
   const frame = (
     <Panel
       what={when}
       {...panel}
-      controls={[tools, controls]}
+      menu={items}
       span={span}
       strip={strip}
       of={[{ ready: !!chart }]}
@@ -235,7 +211,15 @@ export function MetricChart({
     <>
       {frame}
       {dialog === 'flag' && period && <MarksDialog period={period} onClose={close} />}
-      {dialog === 'goal' && <GoalDialog goal={goal} view={view} onSaved={goals.show} onClose={close} />}
+      {dialog === 'goal' && (
+        <GoalDialog
+          goal={goal}
+          view={view}
+          at={period ? period.until - 1 : undefined}
+          onSaved={goals.show}
+          onClose={close}
+        />
+      )}
     </>
   )
 }

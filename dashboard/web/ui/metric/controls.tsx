@@ -56,9 +56,11 @@ interface Props {
   /** With a period, the user can choose its step. */
   period?: Period | null
   catalogue: api.MetricsOutputBody
+  /** Controls that come first. */
+  children?: ComponentChildren
 }
 
-export function Controls({ view, period, catalogue }: Props) {
+export function Controls({ view, period, catalogue, children }: Props) {
   const { metric, where, ignored = [] } = view
   const currencies = new Set([...catalogue.overview.currencies.map(c => c.currency), onlyCurrency(view)])
   currencies.delete('')
@@ -66,6 +68,7 @@ export function Controls({ view, period, catalogue }: Props) {
   const others = [...where, ...ignored].filter(([label]) => label !== 'currency')
   return (
     <div class="chips wrap explore-controls" role="group" aria-label="Comparison and filters">
+      {children}
       {period && period.steps.length > 1 && (
         <Pick
           label="Step"

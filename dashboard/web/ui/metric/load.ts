@@ -15,8 +15,8 @@ import { shop } from '../../shop.js'
 import { coverOf, cutAt, hasStepAt, overlaps, periodOf, shiftOf } from './period.js'
 import type { Period, Step } from './period.js'
 import type { Figure } from './ranking.js'
-import { isAdditive, isAverage, isLive, mayHaveMoney, whereParam } from './view.js'
-import type { Currency, Metric, View } from './view.js'
+import { FACT_WINDOWS, isAdditive, isAverage, isLive, mayHaveMoney, whereParam } from './view.js'
+import type { Currency, Filter, Metric, View } from './view.js'
 
 const TOP_ENTRIES = 100
 const DAY = 86400e3
@@ -122,10 +122,10 @@ const lengthOf = ({ metric }: View, step: Step) => metric.windows.find(w => w.na
 const isNormal = (view: View) => view.compare === 'normal' && !overlaps(view.metric)
 
 /** Returns the query for the points of a period, or of its counterpart in an earlier one. */
-function pointsPath(view: View, period: Period, shift = (t: number) => t, normal = false) {
+function pointsPath(view: View, period: Period, shift = (t: number) => t, normal = false, by?: string[]) {
   const { bounds, step } = period
   const span = { from: shift(bounds[0]), to: shift(bounds.at(-1)!) }
-  return pathOf(view, { ...sliding(step.ms === 60e3 ? period : {}, span), window: step.name, tz: step.tz, normal })
+  return pathOf(view, { ...sliding(step.ms === 60e3 ? period : {}, span), window: step.name, tz: step.tz, normal, by })
 }
 
 export const chartPath = (view: View, period: Period) => pointsPath(view, period, undefined, isNormal(view))
@@ -146,10 +146,19 @@ function currencyOf(view: View, series?: api.Series): Currency {
   return { currency, exponent: series?.exponent ?? 2 }
 }
 
+/** Returns the view that can answer for a past span. The stream drops old minutes, but the facts are cut at any. */
+function exactFor(view: View, from: number, to: number, watermark: number): View {
+  const { metric, where } = view
+  const isRough = cutAt(metric, from, watermark) > 60e3 && coverOf(metric, from, to, watermark)?.excess.length
+  const isStored = from >= (metric.storedSince ?? Infinity) && !where.some(([, value]) => value === '(other)')
+  return isRough && isStored ? { ...view, metric: { ...metric, factsOnly: true, windows: FACT_WINDOWS } } : view
+}
+
 /** Returns the earlier period up to the same point as the present one has reached, or null if there is none. */
-export function earlierOf(view: View, period: Period, catalogue: api.MetricsOutputBody, by: string[] = []) {
-  if (['normal', 'none'].includes(view.compare) || overlaps(view.metric)) return null
-  const shift = shiftOf(view.compare, period)
+export function earlierOf(present: View, period: Period, catalogue: api.MetricsOutputBody, by: string[] = []) {
+  if (['normal', 'none'].includes(present.compare) || overlaps(present.metric)) return null
+  const shift = shiftOf(present.compare, period)
+  const view = exactFor(present, shift(period.from), shift(period.until), period.watermark)
   // The facts aren't prorated. The present period has the running minute's orders, so the earlier one gets that minute.
   const until = isLive(view, by) ? period.until : Math.ceil(period.until / 60e3) * 60e3
   const [from, to] = [shift(period.from), shift(until)]
@@ -164,7 +173,7 @@ export function earlierOf(view: View, period: Period, catalogue: api.MetricsOutp
   // Older minutes are kept as quarter hours, which don't move with every minute.
   const moving = period.slides && cutAt(view.metric, from, period.watermark) === 60e3 ? period : undefined
   const asked = moving && cover ? sliding(moving, cover) : { from: cover?.from ?? 0, to: end! }
-  return cover && { shift, from, to, cover, asked, ends: cover.excess.map(one => sliding(moving ?? {}, one)) }
+  return cover && { view, shift, from, to, cover, asked, ends: cover.excess.map(one => sliding(moving ?? {}, one)) }
 }
 
 /** Returns the parameters that ask why a view's total changed, or null if the facts have nothing to compare it with. */
@@ -211,11 +220,12 @@ export async function loadFigures(
   const [answer, before, ...ends] = await Promise.all([
     get(figuresPath(view, period, by)),
     ...(earlier ? [earlier.asked, ...earlier.ends.slice(0, excess.length)] : []).map(({ from, to }) =>
-      get(pathOf(view, { from, to, by })),
+      get(pathOf(earlier!.view, { from, to, by })),
     ),
   ])
   const keyOf = (s: api.Series) => JSON.stringify(by.map(label => s.labels[label]))
-  const isRest = (s: api.Series) => !isLive(view, by) && by.some(label => s.labels[label] === '(other)')
+  const isRest = (s: api.Series) =>
+    !isLive(earlier?.view ?? view, by) && by.some(label => s.labels[label] === '(other)')
   const index = (a?: api.Answer) => new Map(a?.series.filter(s => !isRest(s)).map(s => [keyOf(s), s]))
   // A row that is missing from a list that was cut is unknown, not 0.
   const [isCut, wasCut] = [answer, before].map(a => !!a?.series.some(isRest))
@@ -244,7 +254,7 @@ export async function loadFigures(
     const baseCount = count - outside('count')
     // A distinct count can't be split, so it shrinks with the events behind it.
     const base = value && (isAdditive(view.metric) ? value - outside('value') : (value * baseCount) / (count || 1))
-    return { ...figure, base, baseCount }
+    return { ...figure, base: base && excess.length ? Math.round(base) : base, baseCount }
   })
   const { storedSince = 0 } = view.metric
   const warnings = [...(answer.warnings ?? []), ...((compared && before.warnings) || [])]
@@ -263,6 +273,33 @@ export interface Chart extends Figures {
   points: Point[]
 }
 
+const byStart = (series?: api.Series) => new Map(series?.points.map(p => [Date.parse(p.start), p]))
+
+/** Returns a function that gives a window's value, even if the answer has no point for it. */
+function readerOf(view: View, { watermark }: Period, now: api.Answer) {
+  const since = (now.source === 'facts' ? view.metric.storedSince : Date.parse(now.meta.counted_since ?? '')) || 0
+  // A window without a row had no events, unless it is in the future or older than the metric.
+  const empty = (start: number) => (isAverage(view) || start > watermark || start < since ? null : 0)
+  return (a: api.Answer | undefined, p: api.Point | undefined, start: number) =>
+    p?.value ?? (isUnknown(a, p) ? null : empty(start))
+}
+
+/** Loads a line for each of a field's given values. */
+export async function loadLines(get: Get, view: View, period: Period, field: string, values: string[]) {
+  // Sorted, the query stays the same when one line overtakes another.
+  const chosen = [...values].sort().map((value): Filter => [field, value])
+  const where = [...view.where.filter(([label]) => label !== field), ...chosen]
+  const answer = await get(pointsPath({ ...view, where }, period, undefined, false, [field]))
+  const lines = values.map(value => byStart(answer.series.find(s => s.labels[field] === value)))
+  const valueAt = readerOf(view, period, answer)
+  return period.bounds.slice(0, -1).map((start, i): Point => ({
+    start: iso(start),
+    end: iso(period.bounds[i + 1]),
+    value: null,
+    lines: lines.map(line => numeric(valueAt(answer, line.get(start), start))),
+  }))
+}
+
 /** Loads the chart and its total. */
 export async function loadChart(
   get: Get,
@@ -278,18 +315,13 @@ export async function loadChart(
     get(chartPath(view, period)),
     drawn && get(pointsPath(view, period, drawn)),
   ])
-  const index = (a?: api.Answer) => new Map(a?.series[0]?.points.map(p => [Date.parse(p.start), p]))
-  const [present, past] = [index(now), index(before)]
-  const since = (now.source === 'facts' ? view.metric.storedSince : Date.parse(now.meta.counted_since ?? '')) || 0
-  // A window without a row had no events, unless it is in the future or older than the metric.
-  const empty = (start: number) => (isAverage(view) || start > watermark || start < since ? null : 0)
-  const valueAt = (a: api.Answer | undefined, p: api.Point | undefined, start: number) =>
-    p?.value ?? (isUnknown(a, p) ? null : empty(start))
+  const [present, past] = [now, before].map(a => byStart(a?.series[0]))
+  const valueAt = readerOf(view, period, now)
   const points = bounds.slice(0, -1).map((start, i): Point => {
     const p = present.get(start)
     // The 31st has no counterpart in a shorter month.
     const then = drawn && total.earlier && drawn(start) < drawn(bounds[i + 1]) ? drawn(start) : null
-    const previous = then ? { value: valueAt(before, past.get(then), then) } : undefined
+    const previous = then ? { value: valueAt(before, past.get(then), then), start: iso(then) } : undefined
     // Several overlapping windows are open at once, and would look like a fall.
     const hidden = overlaps(view.metric) && start + lengthOf(view, step) > watermark
     const value = hidden ? null : valueAt(now, p, start)
@@ -346,7 +378,8 @@ function loaderOf<T>(show: (outcome: Loaded<T>) => void) {
     if (!compute) return
     const asOf = Math.min(...states.map(state => state.asOf ?? Infinity))
     const error = outcome!.error ?? states.find(state => state.error)?.error
-    show({ ...(!isLoading && outcome), error, asOf: isFinite(asOf) ? asOf : null })
+    const isFilling = states.some(({ data, loading }) => loading && !data)
+    show({ ...(!isLoading && outcome), ...(isFilling && { data: null }), error, asOf: isFinite(asOf) ? asOf : null })
   }
   return (next?: typeof compute) => {
     compute = next

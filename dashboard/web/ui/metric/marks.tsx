@@ -6,7 +6,7 @@ import { asField, ofField } from '../../controls.js'
 import * as f from '../../format.js'
 import { h } from '../../html.js'
 import { Icon } from '../../icons.js'
-import { tell, who } from '../../notice.js'
+import { signature, tell } from '../../notice.js'
 import { Dialog } from '../../parts.js'
 import { reasonOf } from './boards.js'
 import { Form } from './form.js'
@@ -26,9 +26,7 @@ export function MarksDialog({ period: { from, to }, onClose }: { period: Period;
   const erase = (id: string) => ask(`${PATH}/${encodeURIComponent(id)}`, { method: 'DELETE' }).finally(asked.reload)
 
   async function add() {
-    const author = await who()
-    if (!author) return
-    const { body } = await post({ text, time: iso(ofField(time)), author })
+    const { body } = await post({ text, time: iso(ofField(time)), author: signature() })
     tell(`Marked “${body.text}”`, { undo: () => erase(body.id).catch(fail) })
     onClose()
   }

@@ -132,7 +132,7 @@ export function periodOf(view: View, watermark: number): Period | null {
   const steps = fitting.filter((s, i) => i === 0 || (points(s) > 1 && !(months && s.name === 'week')))
   // Refunds and the like come days after their sales, so a quiet hour could have a rate of 500%.
   const isLagging = m.unit === 'ratio' && /refund|dispute|cancel/.test(m.name)
-  const finest = (months || isAll || isLagging) && end - first > 3 * DAY ? DAY : 0
+  const finest = (isAll || isLagging || f.startOfDay(start) === start) && end - first > 3 * DAY ? DAY : 0
   // An average needs many events per point. Quarter hours are the default only where hours would be too few.
   const readable = steps.filter(
     s => s.ms >= finest && points(s) <= (s.ms === QUARTER ? 48 : isAverage(view) ? 200 : AUTO_POINTS),
@@ -158,6 +158,10 @@ export function shiftOf(compare: string, { from, to, step, bounds, months, days 
   const byDays = (days: number) => (t: number) => (step.tz === 'UTC' ? t - days * DAY : f.shiftDays(t, -days))
   if (compare === 'week') return byDays(7)
   if (days && compare !== 'year') return byDays(days)
+  // A week is compared with the same weekdays. A copied link has only the week's dates.
+  const isFromMonday = f.startOfDay(from) === from && new Date(from + f.offset(from)).getUTCDay() === 1
+  const isWeek = days === 7 || (!months && isFromMonday && to > f.startOfDay(from, 1) && to <= f.startOfDay(from, 7))
+  if (compare === 'year' && (isWeek || step.name === 'week')) return byDays(52 * 7)
   const back = compare === 'year' ? 12 : (months ?? (step.name === 'month' ? bounds.length - 1 : 0))
   if (back) return t => earlier({ months: back, tz: step.tz !== 'UTC' }, t)
   const wholeDays = (to + f.offset(to) - from - f.offset(from)) / DAY

@@ -55,7 +55,7 @@ export const QUANTILES = { '0.5': 'Median', '0.9': 'p90', '0.95': 'p95', '0.99':
 const BAD_WORD =
   /(^|_)(fail|refund|discount|dispute|chargeback|cancel|fraud|un(answered|shipped|paid)|declin|error|(late|returns?)(_|$))/
 
-/** Guesses the bad direction from the metric's name, its unit and the filters. Users can override it. */
+/** Guesses the bad direction from the metric's name, its unit and the filters. An address can override it. */
 function worseOf({ name, unit }: api.MetricInfo, where: Filter[]) {
   const late = where.some(([label, value]) => label === 'on_time' && value === 'false')
   return late || BAD_WORD.test(name) || (unit === 'seconds' && !name.includes('session')) ? 'up' : 'down'
@@ -101,7 +101,7 @@ export const mayHaveMoney = (m: Metric) =>
   m.unit === 'money' || (m.kind === 'ratio' && (m.labels.includes('currency') || m.table === 'items'))
 
 /** Facts can be cut at any minute of any day. */
-const FACT_WINDOWS = Object.entries({ '1m': 60, '1h': 3600 }).map(([name, s]): api.WindowInfo => ({
+export const FACT_WINDOWS = Object.entries({ '1m': 60, '1h': 3600 }).map(([name, s]): api.WindowInfo => ({
   name,
   kind: 'tumbling',
   length_seconds: s,
@@ -222,6 +222,6 @@ export function formatOf({ unit }: { unit: string }, { currency, exponent }: Cur
     if (unit === 'ratio') return f.percentText(value, top != null && top >= 0.1 ? 0 : 1)
     if (unit !== 'money') return f.number(value, Math.abs(value) < 10 ? 1 : 0)
     if (top != null) return f.moneyAxis(value, currency, exponent, top)
-    return f.exact({ amount: BigInt(Math.round(value)).toString(), currency, exponent })
+    return f.figureMoney({ amount: BigInt(Math.round(value)).toString(), currency, exponent })
   }
 }

@@ -16,9 +16,13 @@ interface Props {
 }
 
 const PARTS = { orders: 'Number of orders', basket: 'Amount per order', mix: 'Mix', rate: 'Rate' }
-const AFTER_REFUNDS = ['total_sales', 'net_sales']
+/** These figures are split by the average order value, and by what that leaves out. */
+const DEDUCTIONS: Record<string, string> = {
+  total_sales: 'Refunds and order edits',
+  net_sales: 'Refunds, taxes and shipping',
+}
 
-function Effects({ of, onSlice }: { of: api.WhyOutputBody } & Pick<Props, 'onSlice'>) {
+function Effects({ of, figure, onSlice }: { of: api.WhyOutputBody } & Omit<Props, 'params'>) {
   const { before, after, unit, currency = '', parts, slices } = of
   if (before == null || after == null || before === after) return null
   const format = formatOf({ unit } as api.MetricInfo, { currency, exponent: f.exponentOf(currency) })
@@ -40,13 +44,16 @@ function Effects({ of, onSlice }: { of: api.WhyOutputBody } & Pick<Props, 'onSli
       <td>{(effect < 0 ? '−' : '+') + (unit === 'ratio' ? points(effect) : format(Math.abs(effect)))}</td>
     </tr>
   )
+  const deductions = DEDUCTIONS[figure]
+  const names = { ...PARTS, deductions, ...(deductions && { orders: 'Paid orders', basket: 'Average order value' }) }
+  const earlier = f.period(Date.parse(of.compared.from), Date.parse(of.compared.to))
   const field = sentence(slices[0]?.field ?? '').toLowerCase()
   const details: Record<string, string> = { mix: `Shifts from one ${field} to another`, rate: `Within each ${field}` }
   return (
     <table aria-label="What each cause added to the change">
       <tbody>
-        {row(<b class="b">Whole change</b>, after - before, `${format(before)} → ${format(after)}`)}
-        {parts.map(part => row(PARTS[part.name], part.effect, details[part.name]))}
+        {row(<b class="b">Whole change</b>, after - before, `vs ${format(before)} in ${earlier}`)}
+        {parts.map(part => row(names[part.name], part.effect, details[part.name]))}
       </tbody>
       <tbody class="why-slices">
         {slices.map(s =>
@@ -72,14 +79,7 @@ export function Why({ figure, params, onSlice }: Props) {
         <div class="metric-why">
           <Warnings of={answer.warnings} />
           <p class="why-sentence">{prose(answer.sentence)}</p>
-          <Effects of={answer} onSlice={onSlice} />
-          <p class="muted sm">
-            Compared with {[answer.compared.from, answer.compared.to].map(t => f.stamp(Date.parse(t), 0)).join(' to ')}.
-            {answer.slices.length > 1 && ' An order can be in several of these groups.'}
-            {AFTER_REFUNDS.includes(figure) &&
-              answer.parts.length > 0 &&
-              ' The amount per order is after refunds; Average order value is before them.'}
-          </p>
+          <Effects of={answer} figure={figure} onSlice={onSlice} />
         </div>
       )}
     </Asked>

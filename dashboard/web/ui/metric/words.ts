@@ -1,6 +1,6 @@
 // What is said beside a figure: its period, and its caveats.
 import * as f from '../../format.js'
-import type { Chart } from './load.js'
+import type { Figures } from './load.js'
 import { overlaps } from './period.js'
 import type { Period } from './period.js'
 import { isUnsettled } from './ranking.js'
@@ -12,14 +12,19 @@ export const spanWord = ({ from, to, until, step, bounds }: Period) =>
     : f.span(from, Math.max(from + 1, until), from === bounds[0] ? step.ms : 0)
 
 /** Lists what a reader must know in order not to misread the figures. */
-export function caveatsOf(view: View, { answer: { meta, source }, warnings, period }: Chart & { period: Period }) {
-  const cohorts = view.metric.labels.includes('stage')
-  return [
+export const caveatsOf = (view: View, { answer: { meta }, warnings, period }: Figures & { period: Period }) =>
+  [
     ...warnings,
-    meta.partial && source !== 'facts' && 'Some partitions are recovering, so these numbers may be too low.',
     meta.counted_since && `Counting started ${f.moment(Date.parse(meta.counted_since))}. Earlier values are missing.`,
     overlaps(view.metric) &&
       `This metric’s windows overlap, so figures cover only the last ${period.step.word} window.`,
+  ].filter(Boolean)
+
+/** Lists what always holds for a figure, for its explanation. */
+export function remarksOf(view: View) {
+  const cohorts = view.metric.labels.includes('stage')
+  return [
+    view.metric.description,
     cohorts && !view.where.some(([label]) => label === 'stage') && 'An order counts once for each stage it reached.',
     (cohorts || view.metric.name === 'conversion') && 'Recent orders may still reach later stages.',
     isUnsettled(view) && 'Recent orders can still be refunded or disputed, so this figure may rise.',

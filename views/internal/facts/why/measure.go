@@ -73,6 +73,9 @@ func (m *measurer) measure(ctx context.Context) (*analysis, error) {
 	if slices.ContainsFunc(m.over, countsPaid) {
 		a.orders = "paid orders"
 	}
+	if a.sold, err = m.readSold(ctx); err != nil {
+		return nil, err
+	}
 	for _, field := range m.fields() {
 		byValue, err := m.read(ctx, field)
 		if err != nil {
@@ -83,6 +86,26 @@ func (m *measurer) measure(ctx context.Context) (*analysis, error) {
 		}
 	}
 	return a, nil
+}
+
+// deductions names what separates a figure of sales from the totals of its paid orders.
+var deductions = map[string]string{figures.Sales: "Refunds and order edits", "net_sales": "Refunds, taxes and shipping"}
+
+// readSold returns the average order value behind a figure of sales, and nothing for other figures. Sales per order
+// would be after refunds, and so would contradict the average that is shown beside them.
+func (m *measurer) readSold(ctx context.Context) (change, error) {
+	if deductions[m.Figure.Name] == "" || len(m.over) != 1 || !selects(m.over[0], facts.Sold) {
+		return change{}, nil
+	}
+	totals := m.over[0]
+	totals.Field = figures.Sales
+	totals.Where = append(slices.Clone(totals.Where),
+		facts.Condition{Field: "type", Operator: facts.Is, Values: []string{facts.Sold}})
+	orders, average := totals, *m
+	orders.Function = facts.Count
+	average.over, average.under = []figures.Term{totals}, []figures.Term{orders}
+	byValue, err := average.read(ctx, "")
+	return byValue[""], err
 }
 
 // missingField returns a field that the figure needs, if none of the period's rows have it, or if most of its archived

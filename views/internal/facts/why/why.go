@@ -44,7 +44,7 @@ type Explanation struct {
 
 // ChangePart is the part of a change that has one cause.
 type ChangePart struct {
-	Name   string  `json:"name" enum:"orders,basket,mix,rate"`
+	Name   string  `json:"name" enum:"orders,basket,mix,rate,deductions"`
 	Effect float64 `json:"effect"`
 }
 
@@ -68,6 +68,7 @@ type analysis struct {
 	orders  string      // what to call those that a sum is split into
 	kind    metric.Kind // Count, Sum or Ratio
 	total   change
+	sold    change // the totals and the number of paid orders, if the figure is one of sales
 	byField map[string]map[string]change
 }
 
@@ -181,8 +182,15 @@ func (a *analysis) split(found []ChangeSlice) []ChangePart {
 	t := a.total
 	switch {
 	case a.kind == metric.Sum && t.hasBoth():
+		if a.sold.hasBoth() {
+			t = a.sold
+		}
 		basket := math.Round(t.ofRate() * t.pooled().under.value / 2)
-		return []ChangePart{{"orders", t.ofSum() - basket}, {"basket", basket}}
+		parts := []ChangePart{{"orders", t.ofSum() - basket}, {"basket", basket}}
+		if rest := a.total.ofSum() - t.ofSum(); math.Abs(rest) >= 1 {
+			parts = append(parts, ChangePart{"deductions", rest})
+		}
+		return parts
 	case a.kind == metric.Ratio && len(found) > 0:
 		rate, byValue := 0.0, a.byField[found[0].Field]
 		for _, value := range slices.Sorted(maps.Keys(byValue)) {

@@ -27,6 +27,7 @@ type order struct {
 	labels   map[string]string
 	cents    int
 	declined bool
+	refunded bool
 }
 
 // ask explains a figure of a shop that had the given orders in two consecutive weeks.
@@ -41,11 +42,16 @@ func ask(t *testing.T, name string, before, after []order, edits ...func(*why.Qu
 			if o.declined {
 				result = "failed"
 			}
-			rows.Add(t, fmt.Sprintf(`{"id":"1","type":"order.created",%s,"total":%q,"region":%q,"channel":%q,`+
+			events := []string{fmt.Sprintf(`{"id":"1","type":"order.created",%s,"total":%q,"region":%q,"channel":%q,`+
 				`"category":%q,"coupon":%q}`, common, amount,
 				o.labels["region"], o.labels["channel"], o.labels["category"], o.labels["coupon"]),
 				fmt.Sprintf(`{"id":"2","type":"payment.%s",%s,"payment_id":"p","amount":%q,"method":%q}`,
-					result, common, amount, o.labels["method"]))
+					result, common, amount, o.labels["method"])}
+			if o.refunded {
+				events = append(events,
+					fmt.Sprintf(`{"id":"3","type":"payment.refunded",%s,"payment_id":"p","amount":%q}`, common, amount))
+			}
+			rows.Add(t, events...)
 		}
 	}
 	source := rows.Source()
@@ -73,7 +79,9 @@ func orders(list string) (all []order) {
 			n, _ := strconv.Atoi(words[0])
 			field, value, _ := strings.Cut(words[1], "=")
 			price, _ := strconv.Atoi(words[2])
-			all = append(all, slices.Repeat([]order{{map[string]string{field: value}, price * 100, len(words) > 3}}, n)...)
+			one := order{map[string]string{field: value}, price * 100,
+				slices.Contains(words, "declined"), slices.Contains(words, "refunded")}
+			all = append(all, slices.Repeat([]order{one}, n)...)
 		}
 	}
 	return all
@@ -87,6 +95,10 @@ func TestExplanations(t *testing.T) {
 			"orders -100000 basket 0"},
 		{"baskets grow in one region", "net_sales", "100 region=n 10, 100 region=s 10", "100 region=n 10, 100 region=s 20",
 			"Region s stands out: there it rose by 100.0%", "orders 0 basket 100000"},
+		{"refunds don't change the average order value", "total_sales", "90 region=n 10, 10 region=n 10 refunded",
+			"70 region=n 11, 30 region=n 11 refunded",
+			"Sales fell by 14.4%: the number of paid orders stayed the same, and the average order value rose by 10.0%. " +
+				"Refunds and order edits rose by 230.0%.", "orders 0 basket 10000 deductions -23000"},
 		{"everything doubles", "orders", "300 region=n 10, 50 region=s 10", "600 region=n 10, 100 region=s 10",
 			"Orders rose by 100.0%. Nothing stands out: no group", ""},
 		{"a few more orders", "orders", "30 region=n 10, 5 region=s 10", "31 region=n 10, 9 region=s 10",

@@ -46,9 +46,8 @@ func (a *analysis) describe(e Explanation) string {
 		return name + " didn't change."
 	}
 	text := name + " " + a.movement(*e.Before, *e.After)
-	if t := a.total; a.kind == metric.Sum && len(e.Parts) > 0 {
-		text += fmt.Sprintf(": the number of %s %s, and the amount per order %s", a.orders,
-			relative(t.before.under.value, t.after.under.value), relative(t.before.rate(), t.after.rate()))
+	if a.kind == metric.Sum && len(e.Parts) > 0 {
+		text += ": " + a.describeParts()
 	}
 	switch {
 	case len(e.Slices) > 0:
@@ -57,6 +56,19 @@ func (a *analysis) describe(e Explanation) string {
 		return text + ". Nothing stands out, and a change of this size could be chance."
 	}
 	return text + ". Nothing stands out: no group of orders moved clearly more than the rest."
+}
+
+func (a *analysis) describeParts() string {
+	t, orders, basket := a.total, a.orders, "amount per order"
+	if a.sold.hasBoth() {
+		t, orders, basket = a.sold, "paid orders", "average order value"
+	}
+	text := fmt.Sprintf("the number of %s %s, and the %s %s", orders,
+		relative(t.before.under.value, t.after.under.value), basket, relative(t.before.rate(), t.after.rate()))
+	if rest := t.minus(a.total); math.Abs(rest.ofSum()) >= minShare*math.Abs(a.total.ofSum()) {
+		text += ". " + deductions[a.name] + " " + relative(rest.before.over.value, rest.after.over.value)
+	}
+	return text
 }
 
 func (a *analysis) describeSlice(s ChangeSlice) string {
