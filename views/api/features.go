@@ -26,6 +26,7 @@ import (
 	"weir/views/internal/facts"
 	"weir/views/internal/facts/figures"
 	"weir/views/internal/intake"
+	"weir/views/internal/names"
 	"weir/views/internal/orders"
 	"weir/views/internal/questions"
 	"weir/views/internal/settings"
@@ -89,6 +90,7 @@ func (d *Deps) Features(s *route.Server) []route.Feature {
 
 		figures,
 		d.orders(s, figures),
+		&names.Routes{Server: s, Facts: d.Facts, Connections: d.Connections},
 		&definitions.Routes{Server: s, Book: d.Book},
 		&panels.Routes{Server: s, PanelBook: d.PanelBook},
 		&monitors.Routes{Server: s, MonitorBook: d.MonitorBook, Ranges: d.Ranges, Figures: d.OpenFigures,

@@ -35,13 +35,13 @@ var builtIn = []Figure{
 	sales("net_sales", "Gross sales minus discounts and returns.", facts.Sold, facts.Adjusted, refund),
 	sales("taxes", "Taxes charged, minus those refunded.", facts.Sold, facts.Adjusted, refund),
 	sales("shipping", "Shipping charged, minus shipping refunded.", facts.Sold, facts.Adjusted, refund),
-	sales(Sales, "Sales: order totals on the day of their first payment, minus refunds on their own day.",
+	sales(Sales, "Paid orders on the day of their first payment, minus refunds on the day of the refund.",
 		facts.Sold, facts.Adjusted, refund),
 	{Name: "average_order_value", Help: "Average total of the paid orders, before refunds.", Kind: metric.Ratio,
 		Unit: metric.Money, Over: eventSum(Sales, is("type", facts.Sold)),
 		Under: term(facts.Events, facts.Count, Sales, is("type", facts.Sold))},
-	count("unpaid_orders", "Orders that aren't known to be paid, apart from failed tries.", unpaid...),
-	money("unpaid_value", "Value of the orders that aren't known to be paid.", "total", unpaid...),
+	count("unpaid_orders", "Orders that are awaiting payment.", unpaid...),
+	money("unpaid_value", "Value of the orders that are awaiting payment.", "total", unpaid...),
 
 	{Name: "uncaptured_sales", Kind: metric.Sum, Unit: metric.Money, Over: uncapturedSales,
 		Help: "Sales whose money comes in another period or currency, or not at all, minus money for other sales."},
@@ -58,9 +58,9 @@ var builtIn = []Figure{
 		Unit: metric.Money, Over: productRefunds},
 	productRefundRate,
 
-	{Name: "buying_customers", Help: "Customers, including guests, who placed an order that wasn't a failed try.",
+	{Name: "buying_customers", Help: "Customers who ordered.",
 		Kind: metric.Distinct, Unit: "customers", Over: buying},
-	{Name: "returning_customers", Help: "Customers, including guests, who had bought before.",
+	{Name: "returning_customers", Help: "Customers who had bought before.",
 		Kind: metric.Distinct, Unit: "customers", Over: returning},
 	rate("returning_customer_rate", "Returning customers as a share of all customers.", returning, buying),
 	{Name: "lifetime_value", Help: "Sales per customer in the range. Over all time, this is their lifetime value.",
@@ -77,7 +77,7 @@ var builtIn = []Figure{
 		events("payment.disputed"), events(capture)),
 
 	stock(count("unshipped_orders", "Paid orders that are waiting to be shipped.", unshipped)),
-	stock(money("unshipped_value", "Value of what paid orders are still waiting for.", "unshipped_value", unshipped)),
+	stock(money("unshipped_value", "Value of the paid goods that are still to ship.", "unshipped_value", unshipped)),
 }
 
 func stock(f Figure) Figure {

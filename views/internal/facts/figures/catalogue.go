@@ -17,7 +17,7 @@ var titles = map[string]string{
 	"items_sold": "Units ordered", "item_revenue": "Value of items ordered", "top_products": "Most ordered products",
 	"customers": "Shoppers", "buying_customers": "Customers", "returning_customer_rate": "Returning rate",
 	"product_refunds": "Products refunded", "product_refund_rate": "Refund rate of products",
-	"unpaid_orders": "Not known to be paid", "unpaid_value": "Value not known to be paid",
+	"unpaid_orders": "Awaiting payment", "unpaid_value": "Value awaiting payment",
 	"uncaptured_sales": "Sold, but not captured in this period", "overpayments": "Paid beyond the total",
 	"money_without_sale": "Money without a sale",
 	"unshipped_orders":   "Paid, not shipped", "unshipped_value": "Value not shipped",

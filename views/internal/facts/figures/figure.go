@@ -107,7 +107,7 @@ func (f Figure) Fields(schema *facts.Schema) (names []string) {
 }
 
 // productFields are the labels that only items have.
-var productFields = []string{"product", "product_id", "seller_id"}
+var productFields = []string{"product", "product_id", "seller_id", facts.BaseProduct}
 
 // about returns the figure that answers a question with the given field.
 func (f Figure) about(field string) Figure {

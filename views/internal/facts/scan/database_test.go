@@ -89,7 +89,8 @@ func awkwardShop(t *testing.T) factstest.Rows {
 	for i, text := range awkward {
 		rows.Add(t, fmt.Sprintf(`{"type":"order.created","id":"c%d","order_id":"o","time":"2025-10-%02dT00:30:00Z",
 			"currency":"%s","total":"%[1]d01","customer_id":"c%[4]d","select":1.%[1]d,"state":"s%[4]d",
-			"items":[{"product_id":"mug","quantity":1},{"product_id":"cup","quantity":2}]}`,
+			"items":[{"product_id":"mug","name":"Mug - é - %[1]d0 ML / Tall","quantity":1},
+			{"product_id":"cup","name":"Cup - Saucer","quantity":2}]}`,
 			i+1, 15+i, []string{"EUR", "USD", "JPY"}[i%3], i%2),
 			fmt.Sprintf(`{"type":"payment.captured","id":"p%d","order_id":"o","time":"%d-10-31T23:30:00Z",
 			"currency":"EUR","amount":"1"}`, i, 2025-40*bit(i == 0)))
@@ -143,6 +144,7 @@ func TestClickHouseAnswersAsTheEmbeddedEngine(t *testing.T) {
 			same(t, must(queryOf(text)))
 		}
 		same(t, facts.Query{Table: facts.Events, Window: "month", Zone: must(time.LoadLocation("Europe/Berlin"))})
+		same(t, facts.Query{Table: facts.Items, By: []string{facts.BaseProduct}})
 		same(t, facts.Query{Extra: true, Time: stored.LastAt, Window: "1m", By: []string{stored.TraitsColumn},
 			Sort: []string{"-start"}, Limit: 3})
 	})

@@ -11,6 +11,7 @@
 //	literal.go    numbers and times as text
 //	calendar.go   windows and parts of dates
 //	customers.go  each customer's first order
+//	products.go   products without their variants
 //	money.go      major units and exchange rates
 //	filter.go     conditions
 //	pass.go       aggregates one share of the groups

@@ -34,6 +34,9 @@ func Fields(schema *facts.Schema, t facts.Table) []facts.Column {
 			fields = append(fields, c)
 		}
 	}
+	if c, ok := baseProductOf(schema, t); ok {
+		fields = append(fields, c)
+	}
 	return fields
 }
 
@@ -51,6 +54,9 @@ func (f *frame) field(param, name string) (*column, error) {
 	if schema.Index(f.read.Table, name) >= 0 {
 		return f.stored(name), nil
 	}
+	if def, ok := baseProductOf(schema, f.read.Table); ok && name == def.Name {
+		return f.baseProducts(def), nil
+	}
 	var names []string
 	for _, def := range Fields(schema, f.read.Table) {
 		if def.Name == name {
@@ -60,7 +66,7 @@ func (f *frame) field(param, name string) (*column, error) {
 		names = append(names, def.Name)
 	}
 	for _, t := range facts.Tables {
-		if schema.Index(t, name) >= 0 {
+		if slices.ContainsFunc(Fields(schema, t), func(c facts.Column) bool { return c.Name == name }) {
 			return nil, invalid(param, "%s has no field %q; query %s instead", f.read.Table, name, t)
 		}
 	}

@@ -36,7 +36,8 @@ type column struct {
 	names   *naming              // for computed text
 	sql     expression           // nil in columns that only the embedded engine reads
 
-	computed []int64 // for the current block
+	computed  []int64       // for the current block
+	rewritten *facts.Vector // likewise, for base_product, which is computed as strings
 }
 
 // widened is a source whose extra columns count as ordinary ones.

@@ -80,6 +80,8 @@ func (a asker) literal(c facts.Column) string {
 		return at.Weekday().String()
 	case month, firstOrderMonth:
 		return at.Format("2006-01")
+	case facts.BaseProduct:
+		return cmp.Or(string(facts.WithoutVariant([]byte(a.cell(productField).Text))), "(none)")
 	case customerType:
 		return pick(a.Rand, "new", "returning", "(none)")
 	case monthsSinceFirst:

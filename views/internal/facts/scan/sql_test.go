@@ -124,18 +124,22 @@ func (q translation) where(conditions []facts.Condition) string {
 
 // rows selects the matching rows with their computed fields.
 func (q translation) rows() string {
+	products := "null"
+	if q.Table == facts.Items {
+		products = fmt.Sprintf(`regexp_replace(product, %s, '\1')`, quote(facts.VariantPattern))
+	}
 	return fmt.Sprintf(`from (select o.*, c.*, o.%[2]q ms, ms // 86400000 utc_day, ms // 300000 * 300000 w_5m,
 			hour(c.t) hour_of_day, dayname(c.t)::weekdays "weekday", strftime(c.t, '%%Y-%%m') "month",
 			strftime(fc.t, '%%Y-%%m') first_order_month, datediff('month', fc.t, oc.t) months_since_first_order,
 			case when failed_try = 'true' and o.customer is not null then if(first_at < created_at, 'returning', 'new')
 				when first_at = created_at and first_id = order_id then 'new'
-				when first_at is not null then 'returning' end customer_type
+				when first_at is not null then 'returning' end customer_type, %[7]s base_product
 		from %[1]s o left join firsts f on f.customer = o.customer and first_at <= created_at
 		join (from clock where z = '%[3]s') c on c.slot = o.%[2]q // 900000
 		join (from clock where z = '%[3]s') oc on oc.slot = created_at // 900000
 		left join (from clock where z = '%[3]s') fc on fc.slot = if(failed_try = 'true', null, first_at // 900000))
 		where ms >= %[4]d and ms < %[5]d and %[6]s`, q.Table, cmp.Or(q.Time, DefaultTime(q.Table)), q.Zone,
-		q.Period.From, cmp.Or(q.Period.To, 1<<62), q.where(q.Where))
+		q.Period.From, cmp.Or(q.Period.To, 1<<62), q.where(q.Where), products)
 }
 
 // aggregate returns an expression for the group whose key is grouped.g.
