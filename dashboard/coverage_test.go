@@ -30,7 +30,7 @@ func TestBrowserShowsBlindRulesAndSilentProviders(t *testing.T) {
 	s := openDesk().serve(t, "127.0.0.1:0", serving(openBook(t)),
 		func(served *api.Deps, _ *live.Config) { served.Coverage = findings })
 	p := startBrowser(t).asAna(1280, 900)
-	p.visit(s.url + "/rules")
+	p.visit(s.url + "/rules?details=1")
 	p.until("the shares", `[...document.querySelectorAll('.sees')].map(e => e.textContent).sort().join()`, "25%,Blind")
 	p.until("the silent provider",
 		`document.querySelector('[role=alert]').textContent.replace(/since .*\. /, 'since then. ')`,

@@ -173,7 +173,7 @@ func TestBrowserWithoutFraud(t *testing.T) {
 	p.mustFit()
 }
 
-// In a stream that is played again all events come long after they happened: that is said once, and none is marked as late for it.
+// In a stream that is played again all events come long after they happened: none is marked as late for it.
 func TestBrowserCallsAReplayNoDelay(t *testing.T) {
 	d := openDesk()
 	month := 30 * 24 * time.Hour
@@ -184,8 +184,8 @@ func TestBrowserCallsAReplayNoDelay(t *testing.T) {
 		}}
 	s := d.serve(t, "127.0.0.1:0")
 	p := startBrowser(t).open(s.url+"/orders/o-old", 360, 780)
-	p.until("when events came", `[...document.querySelectorAll('.lrow .tm span')].map(e => e.textContent).join('; ')`, "+29 d 23 h; +29 d 20 h")
-	p.until("that it is a replay", `document.querySelector('#p-time + p').textContent`, "2 events, replayed 29 d 20 h later")
+	p.until("the events", `document.querySelector('#p-time + p')?.textContent`, "2 events")
+	p.until("no delays", `String(document.querySelectorAll('.lrow .tm span').length)`, "0")
 	if got := p.eval(`String(document.querySelectorAll('.lrow .warn').length)`); got != "0" {
 		t.Errorf("%s marks of lateness", got)
 	}
@@ -218,10 +218,8 @@ func TestBrowserShowsAnOrder(t *testing.T) {
 	p.until("its state", `document.querySelector('.head .pill').textContent`, "Shipped")
 	p.until("the timeline", `[...document.querySelectorAll('.lrow .ty')].map(e => e.textContent).join('; ')`,
 		"Order created; Payment captured; Shipped; Delivery")
-	p.until("when events came", `[...document.querySelectorAll('.lrow .tm span')].map(e => e.textContent).slice(0, 4).join('; ')`,
-		"+0.1 s; +1 min; +14 min; promised")
 	p.until("what was late", `[...document.querySelectorAll('.lrow .pill.warn')].map(e => e.textContent).join()`, "Late 14 min")
-	p.until("the event of the address", `document.querySelector('.lrow.sel .tm span').className`, "warn b")
+	p.until("the event of the address", `document.querySelector('.lrow.sel .pill').className`, "pill warn")
 	p.until("duplicates", `document.querySelector('#p-time + p').textContent`, "3 events, 2 duplicates ignored, 1 late")
 	p.until("money", `[...document.querySelectorAll('[aria-labelledby=p-money] td')].map(e => e.textContent).join(' ')`, "Total €412.80 Captured €412.80 Refunded €10.00 Paid in full 1 min")
 	p.until("findings", `[...document.querySelectorAll('[aria-labelledby=p-found] a')].map(e => e.getAttribute('href')).join()`, "/fraud/one,/rules/amount_mismatch")

@@ -170,7 +170,7 @@ func TestBrowserShowsOperations(t *testing.T) {
 	db := querytest.New()
 	db.Watermark(time.Now())
 	s := serve(t, db, "127.0.0.1:0", m.into)
-	p := startBrowser(t).open(s.url+"/operations", 1280, 1400)
+	p := startBrowser(t).open(s.url+"/operations?topology=1", 1280, 1400)
 	p.until("who joined", `/49 events\/s in · 3 instances · .* weir-2 joined entities/.test(document.querySelector('.head p')?.textContent ?? '')`, "true")
 	p.until("the way that lags", `[...document.querySelectorAll('.topo text.lag')].map(e => e.textContent).join('; ')`, "34/s · lag 161")
 	p.until("a node that is behind", `document.querySelector('.node.rec').getAttribute('aria-label')`, "entities 1/12 stalled 54/s read")

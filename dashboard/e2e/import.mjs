@@ -129,6 +129,7 @@ async function correctsAGuess(page, url) {
 
   await choose(page, url, { 'till.csv': till(1), [LONG_NAME]: till(4) })
   await shows(page, 'the same files', counts, 'New0Unchanged6Changed0Conflicting0')
+  await shows(page, 'the heading', text('#p-import'), 'weir already has 6 orders from these files')
   await page.selectOption('label:has([title=total]) select', 'Total')
   await shows(page, 'another reading', panel('outlook'), /Replaces 1 earlier import/)
   await check(page, 'replacing')

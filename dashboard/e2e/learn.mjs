@@ -8,7 +8,10 @@ import { until } from './shop.mjs'
 
 const figures = panel => `[...document.querySelectorAll('${panel} .kpis dt + dd')].map(e => e.textContent).join('; ')`
 const euros = cents => new Intl.NumberFormat('en-GB', { style: 'currency', currency: 'EUR' }).format(cents / 100)
-const worth = orders => euros(orders.reduce((sum, o) => sum + o.cents, 0))
+const centsOf = orders => orders.reduce((sum, o) => sum + o.cents, 0)
+/** Writes the value of orders as a figure, which has no cents from 10,000. */
+const worth = orders =>
+  (cents => cents < 1e6 ? euros(cents) : euros(Math.round(cents / 100) * 100).slice(0, -3))(centsOf(orders))
 
 /** Checks a page at the width of a phone. Problems fail the test at its end, so that the later steps still run. */
 async function check(page, what) {
@@ -82,7 +85,8 @@ export function learn(at) {
       const flagged = worth(frauds.filter(o => o.isLarge && !o.isCancelled))
       await shows(page, 'one rule', `${figures('.ledger')}.split('; ').slice(0, 2).join('; ')`,
         `${stopped}; ${flagged}`)
-      await shows(page, 'its precision', figures('.ledger'), /\d+% \([\d.]+–[\d.]+%\)$/)
+      await shows(page, 'its precision', figures('.ledger'), /\d+%$/)
+      await shows(page, 'its interval', text('.ledger-more'), /\d+% \([\d.]+–[\d.]+%\)/)
       await page.selectOption('[aria-labelledby=p-back] select', '')
       await page.click('[aria-labelledby=p-back] button:text-is("Run")')
       await shows(page, 'the fraud that a backtest catches', text('[aria-labelledby=p-back] .accuracy td.r'),

@@ -59,6 +59,7 @@ const RIGHT = {
     await shows(page, 'a row for each rule', `document.querySelectorAll('.rules tbody tr').length`, rules.length)
     const coverage = await shop.get('/v1/coverage')
     assert.ok(coverage.rules.some(r => r.status === 'sees'))
+    await page.click('button:text-is("Details")')
     await shows(page, 'the blind rules', `document.querySelectorAll('.sees .pill.bad').length`, coverage.rules.filter(r => r.status === 'blind').length)
   },
   async coverage(page) {

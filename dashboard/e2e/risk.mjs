@@ -64,7 +64,7 @@ export function risk(at) {
         await shows(page, 'what was stopped, and what got through', texts('.kpis dt + dd'), /^–; –; /)
       }
       await shows(page, 'the headline', text('.report-headline:not(.report-sales)'),
-        /we held 6 orders and bothered no good customers/)
+        /we held 6 orders and flagged no good customers by mistake/)
     })
 
     await t.test('an undo takes that back everywhere', async () => {

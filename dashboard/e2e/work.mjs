@@ -31,7 +31,8 @@ export function work(at) {
     const { alert } = await shop.get('/v1/alerts/' + id)
     assert.deepEqual([alert.history.at(-1).author, alert.history.at(-1).reason], ['ana', 'stolen card'])
     await page.click('text=Open the case')
-    await page.waitForSelector(`.case-page a[href="/fraud/${id}"]`)
+    await page.click('.case-details summary')
+    await page.waitForSelector(`.case-details a[href="/fraud/${id}"]`)
     await close(page)
   })
 

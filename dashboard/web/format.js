@@ -91,6 +91,7 @@ export const browserZone = new Intl.DateTimeFormat().resolvedOptions().timeZone
 export const zone = () => isLocal() ? browserZone : shopZone()
 /** Names the zone. An abbreviation such as CET would be wrong for half of the year. */
 export const zoneWord = () => zone().replaceAll('_', ' ')
+  .replace('Etc/GMT+', 'UTC−').replace('Etc/GMT-', 'UTC+') // these zones' names have the opposite sign
 const dates = new Map()
 function date(t, options, language = locale) {
   const o = { timeZone: zone(), hourCycle: 'h23', ...options }, key = language + JSON.stringify(o)

@@ -59,7 +59,7 @@ const FIELDS = {
   customer_age: 'account age', total: 'order total', amount: 'amount', ip: 'IP address', 'card.country': 'card country',
   'card.funding': 'card type', 'terms.origin': 'order origin', 'terms.payment': 'payment terms',
 }
-const fieldWord = name => FIELDS[name] ?? (/^[\w.]+$/.test(name) ? name.replaceAll('.', ' ') : name)
+const fieldWord = name => FIELDS[name] ?? (/^[\w.]+$/.test(name) ? name.replace(/[._]/g, ' ') : name)
 const IDS = { card: 'card fingerprint', customer: 'customer id', device: 'device id', email: 'email address' }
 const one = words => words.split(' or ')
   .map(w => w.replace(/([^s])(ies|sses|s)\b/, (_, c, e) => c + { ies: 'y', sses: 'ss', s: '' }[e])).join(' or ')

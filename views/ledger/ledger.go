@@ -125,8 +125,7 @@ func (s *snapshot) notes(p period, l *Ledger) []Note {
 	add(won.Orders > 0, "won_back", "Of the fraud that went through, you won back %s in disputes. That still counts as "+
 		"flagged or missed.", won.text())
 	add(l.Orders.Pending > 0 && p.to.Add(s.maturity.After) > s.maturity.Now(), "young",
-		"Disputes may still arrive for orders since %s. Until then, they count in a precision only if somebody has "+
-			"judged them.", s.date(max(p.from, s.maturity.Now().Add(-s.maturity.After))))
+		"Disputes may still arrive for orders since %s.", s.date(max(p.from, s.maturity.Now().Add(-s.maturity.After))))
 	imported := s.count(p)[importedOrder]
 	add(imported > 0, "imported", "No rule has judged %s, so fraud among them doesn't count as missed.",
 		spelling.Count(imported, "imported order"))

@@ -53,7 +53,7 @@ function Head({ a }) {
   <section class="panel dhead" aria-label="Summary"><dl class="facts">
     <div><dt>Score</dt><dd title="The combined score covers all rules that match the same entity.">
       ${a.score} <small>${a.case_score > a.score ? `combined ${a.case_score}` : 'of 100'}</small></dd></div>
-    <div><dt>At risk</dt><dd>${f.exact(a.at_risk)} <small>${ordersAtRisk(a)}</small></dd></div>
+    <div><dt>Amount</dt><dd>${f.exact(a.at_risk)} <small>${ordersAtRisk(a)}</small></dd></div>
     <div><dt>${kindWord(entityOf(a.entity).kind)}</dt><dd><${EntityLink} of=${a.entity} /></dd></div>
     <div><dt>First matched</dt><dd>${f.ago(a.started, present())} ago${' '}
       <small>${a.hits > 1 && plural(a.hits, 'time')}</small></dd></div>

@@ -12,6 +12,8 @@ import { ListActions } from '../ui/listed.js'
 import { MatchTable } from '../ui/matches.js'
 import * as f from '../format.js'
 import { eventWord, kindIcon, kindNoun, kindWord, plural, reading, readingWords, sentence, short } from '../say.js'
+import { shopName } from '../ui/known.js'
+import { AdminLink, OrderName } from '../ui/named.js'
 
 export function Entity() {
   const { path } = route.value, customer = path[0] === 'customers', kind = customer ? 'customer' : path[1], id = customer ? path[1] : path.slice(2).join('/')
@@ -23,9 +25,10 @@ export function Entity() {
   const own = hasOnlyOrders ? { data: UNTRACKED } : isLooking ? {} : answer, e = own.data
   const key = links?.entity ?? e?.entity ?? kind + ':' + id, alerts = e && allAlerts(e, links)
   return html`<main class="main" id="main" tabindex="-1">
-    <div class="head"><${Icon} name=${kindIcon(kind)} size="20" /><h1 class="ell" title=${id}>${e?.name || id}</h1>
+    <div class="head"><${Icon} name=${kindIcon(kind)} size="20" /><h1 class="ell" title=${id}>${e?.name || shopName(kind + ':' + id) || id}</h1>
         <p>${kindWord(kind)}</p>
         ${e?.score > 0 && html`<${Pill} of=${[e.score >= 70 ? 'bad' : 'warn', `Combined score ${e.score}`, 'flag']} />`}
+        ${customer && html`<span class="sp"></span><${AdminLink} of=${'customer:' + id} />`}
     </div>
     <${ListActions} entity=${kind + ':' + id} />
     <${Asked} of=${own} missing=${'No data for this ' + kindNoun(kind)} height=${400}>${e && html`
@@ -77,7 +80,7 @@ const Events = ({ list }) => html`<section class="panel" aria-labelledby="p-even
     <div class="body">${list.length === 0 ? html`<${State} icon="inbox" title="No stored events">Either no rule uses these events, or they have expired.<//>`
   : list.map(p => html`<div class="ev wide" key=${p.topic + p.partition + p.offset}><span class="muted">${f.moment(Date.parse(p.time))}</span>
       <span class="ell">${eventWord(p.type)}</span>
-      ${p.order_id && html`<a class="link mono" href=${eventLink(p)}>${short(p.order_id)}</a>`}</div>`)}</div></section>`
+      ${p.order_id && html`<a class="link mono" href=${eventLink(p)}><${OrderName} id=${p.order_id} /></a>`}</div>`)}</div></section>`
 
 const shown = x => x.value == null ? '–' : x.type === 'money' ? f.exact(x.value) : x.type === 'duration' ? f.durationText(x.value) : x.type === 'time' ? f.moment(Date.parse(x.value)) : x.type === 'number' ? f.number(x.value, 2) : String(x.value)
 function Features({ e }) {

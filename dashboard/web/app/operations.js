@@ -16,16 +16,18 @@ export function Operations() {
   const of = useLive('/v1/status', { interval: 1000 }), graph = useAsk('/v1/topology'), s = of.data, past = useRef({ at: '', list: [] }).current
   if (s && past.at !== s.measured?.at) Object.assign(past, { at: s.measured?.at, list: [...past.list, s.live ?? {}].slice(-60) })
   const chosen = route.value.params.get('group'), group = s?.groups.find(g => plain(g.name) === chosen) ?? s?.groups.find(g => partitionsOf(g).some(p => p.state !== 'running')) ?? s?.groups[0]
+  const showsTopology = route.value.params.has('topology')
   const change = s?.changes?.[0], events = s?.groups.find(g => plain(g.name) === 'orders')?.records_per_second
   return html`<main class="main" id="main" tabindex="-1">
   <div class="head"><h1>System health</h1>${s && html`<p>${[events != null && `${perSecond(events).replace('/s', '')} events/s in`, plural(new Set(s.groups.flatMap(g => g.partitions.map(p => p.instance).filter(Boolean))).size, 'instance'),
     change && `${f.newDay(Date.parse(change.at), Date.now())} ${f.hms(Date.parse(change.at))} ${[change.joined.length && change.joined.join(', ') + ' joined', change.left.length && change.left.join(', ') + ' left'].filter(Boolean).join(', ')} ${plain(change.group)}`,
     s.awaiting_order > 0 && `${plural(s.awaiting_order, 'event')} waiting for an order`].filter(Boolean).join(' · ')}</p>`}
-    <span class="sp"></span><a class="btn s" href="/v1/topology" target="_blank" rel="noopener"><${Icon} name="code" size="12" />View topology as JSON</a></div>
-  <${Panel} id="p-topo" title="Topology" what="rate and lag per connection; select a group to see its partitions" span="12" table=${() => edgeTable(s)}
+    <span class="sp"></span><button class="link sm" aria-expanded=${showsTopology}
+      onClick=${() => set({ topology: showsTopology ? '' : '1' })}>For developers: topology</button></div>
+  ${showsTopology && html`<${Panel} id="p-topo" title="Topology" what="rate and lag per connection; select a group to see its partitions" span="12" table=${() => edgeTable(s)}
       controls=${html`<div class="legend hide-s"><span><svg viewBox="0 0 16 10" aria-hidden="true"><path class="edge lag" d="M0 5h16" stroke-width="2.5" /></svg>Lagging</span>
       <span><svg viewBox="0 0 16 10" aria-hidden="true"><path class="edge fb" d="M0 5h16" stroke-width="1.5" /></svg>Feedback</span></div>`}>
-    <${Asked} of=${of} height="340">${s && (graph.data ? html`<${Topology} s=${s} graph=${graph.data} chosen=${group?.name} />` : html`<div class="topo"></div>`)}<//><//>
+    <${Asked} of=${of} height="340">${s && (graph.data ? html`<${Topology} s=${s} graph=${graph.data} chosen=${group?.name} />` : html`<div class="topo"></div>`)}<//><//>`}
   <div class="grid ops-grid"><${Partitions} of=${of} group=${group} /><${Recoveries} of=${of} /></div>
   <div class="grid"><${Lag} /></div>
   <div class="grid"><${Skew} of=${of} /><${Clients} of=${of} past=${past.list} /></div>

@@ -21,6 +21,7 @@ import { route, set, to } from '../router.js'
 import { lateness } from '../model.js'
 import * as f from '../format.js'
 import { STATUS, eventWord, plural, sentence, short } from '../say.js'
+import { AdminLink } from '../ui/named.js'
 
 const LANES = [['order', '--s1', 'box'], ['payment', '--s3', 'card'], ['shipment', '--s4', 'truck'], ['risk', '--s2', 'shield']]
 
@@ -42,6 +43,7 @@ export function Order() {
     <div class="head"><h1 class="ell" title=${id}>${o?.facts?.number || id}</h1>${o && html`<${Pill} of=${toned(statusOf(o), o.risk_status)} />`}${o?.state.cancelled_at && !['cancelled', 'deleted'].includes(o.status) && html`<${Pill} of=${ORDER_STATUS.cancelled} />`}
       ${o?.timeline.some(e => e.type === 'payment.disputed' && !e.undone) && html`<${Pill} of=${['bad', 'Disputed', 'flag']} />`}
       ${termWords(o?.facts?.terms).map(word => html`<${Pill} of=${['', word]} />`)}<span class="sp"></span>
+      <${AdminLink} of=${'order:' + id} />
       <button class="btn s hide-s" onClick=${async () => tell(await copy(location.href) ? 'Link copied' : 'Couldn’t copy to the clipboard')}>
           <${Icon} name="link" size="12" />Copy link</button><button class="btn s" onClick=${() => showRaw(o)} disabled=${!o}>
           <${Icon} name="code" size="12" />View JSON</button></div>
@@ -85,9 +87,10 @@ function Facts({ o }) {
 function told(e, o) {
   const card = e.card && [(!e.card.last4 && e.source) || 'card', e.card.last4 ? '…' + e.card.last4 : e.card.fingerprint && short(e.card.fingerprint, 8)].filter(Boolean).join(' ')
   const amount = e.stated ?? e.amount
-  return [amount && !amount.unknown && e.type !== 'shipment.created' && f.exact(amount), e.type === 'order.created' && o.facts && plural(o.facts.items.length, 'line'), e.type === 'order.created' && o.facts?.channel, card || (e.type.startsWith('payment') ? e.source : e.source && 'carrier ' + e.source),
-    e.reason?.replaceAll('_', ' '), e.type.startsWith('shipment') && e.reference, units(e.items),
-    e.country, e.expected_at && 'expected ' + f.moment(Date.parse(e.expected_at)),
+  return [amount && !amount.unknown && e.type !== 'shipment.created' && f.exact(amount), e.type === 'order.created' && o.facts && plural(o.facts.items.length, 'line'), e.type === 'order.created' && o.facts?.channel,
+    card || (e.source && nameOf(e.type.startsWith('payment') ? 'method' : 'carrier', e.source)),
+    e.reason && nameOf('reason', e.reason), e.type.startsWith('shipment') && e.reference, units(e.items),
+    e.country && nameOf('country', e.country), e.expected_at && 'expected ' + f.moment(Date.parse(e.expected_at)),
     ...paymentDetails(e), ...(e.attributes ?? []).map(attributeText)].filter(Boolean).join(' · ')
 }
 const HOLLOW = /failed|cancelled|deleted|returned|refunded|disputed|attempted|voided|warning|review_opened|marked_fraud/
@@ -98,7 +101,7 @@ function Timeline({ o, decisions, answers, by, at, onRaw }) {
   const arrival = by === 'arrival', rows = o.timeline.map(e => ({ lane: ['order', 'payment', 'shipment'].indexOf(e.type.split('.')[0]), t: Date.parse(arrival ? e.arrived_at ?? e.time : e.time), late: e.arrived_at ? Date.parse(e.arrived_at) - Date.parse(e.time) : 0, e, place: `${e.topic}/${e.partition}@${e.offset}` }))
   for (const answer of answers.list) rows.push({ lane: 3, t: Date.parse(answer.at), answer, late: 0 })
   for (const step of stepsOf(o, decisions, answers.list)) rows.push({ lane: 3, t: step.time, step, late: 0 })
-  const { late: tells, replayed } = lateness(o.timeline)
+  const { late: tells } = lateness(o.timeline)
   tells.forEach((late, i) => { rows[i].tells = late && !o.timeline[i].imported })
   rows.sort((x, y) => x.t - y.t || x.lane - y.lane)
   const promised = o.facts?.promised_at
@@ -108,7 +111,7 @@ function Timeline({ o, decisions, answers, by, at, onRaw }) {
   const said = [
     plural(o.timeline.length, 'event'), o.state.duplicates && plural(o.state.duplicates, 'duplicate') + ' ignored',
     answers.more && `the newest ${answers.list.length} checkout requests`,
-    late && `${late} late`, replayed && `replayed ${f.durationText(replayed / 1000)} later`,
+    late && `${late} late`,
   ].filter(Boolean).join(', ')
   const box = useRef(null)
   useEffect(() => { if (at) box.current?.querySelector('.sel')?.scrollIntoView({ block: 'center' }) }, [at])
@@ -125,7 +128,7 @@ function Timeline({ o, decisions, answers, by, at, onRaw }) {
       return html`${head && html`<li class="day">
           <span>${head}</span>${LANES.map(([, c], l) => html`<i class=${'ln' + (l < 3 && i > first[l] && i <= last[l] ? ' v' : '')} style=${{ '--lc': `var(${c})` }}></i>`)}</li>`}
       <li class=${'lrow' + (r.place && r.place === at ? ' sel' : '')} key=${r.place ?? 'x' + i}><div class="tm"><b>${f.hms(r.t)}</b>
-          <${Delay} r=${r} arrival=${arrival} /></div>${lane(i, r)}
+          <${TimeNote} r=${r} arrival=${arrival} /></div>${lane(i, r)}
         <div class="ct">${r.answer ? html`<${AnswerEntry} of=${r.answer} shown=${o.risk_reasons} />`
         : r.step ? html`<${StepEntry} of=${r.step} />`
         : r.todo ? html`<div class="row"><span class="ty">Delivery</span></div><div class="row">
@@ -141,12 +144,10 @@ function Timeline({ o, decisions, answers, by, at, onRaw }) {
   </section>`
 }
 
-function Delay({ r, arrival }) {
+function TimeNote({ r, arrival }) {
   if (!r.e) return html`<span>${r.todo ? 'promised' : r.answer ? 'checkout' : 'decided'}</span>`
-  if (!r.e.arrived_at) return html`<span>–</span>`
-  if (arrival) return html`<span title="Event time">${f.newDay(Date.parse(r.e.time), r.t)} ${f.hms(Date.parse(r.e.time))}</span>`
-  const s = Math.max(0, r.late) / 1000
-  return html`<span class=${r.tells ? 'warn b' : ''} title="Delay between the event and its arrival">+${s < 10 ? f.number(s, 1) + ' s' : f.durationText(s)}</span>`
+  if (!arrival || !r.e.arrived_at) return null
+  return html`<span title="Event time">${f.newDay(Date.parse(r.e.time), r.t)} ${f.hms(Date.parse(r.e.time))}</span>`
 }
 
 /** Lists what rules found besides the reasons for the risk status, such as late parcels and dismissed alerts. */
@@ -187,7 +188,7 @@ function Items({ o }) {
   return html`<section class="panel" aria-labelledby="p-items"><header><h2 id="p-items">Items</h2><span class="sp"></span>
       <span class="sm muted">unit price</span></header><table class="tbl items"><tbody>${o.facts.items.map(i => html`<tr>
       <td class="ell" title=${[i.product_id, i.category, i.seller_id].filter(Boolean).join(', ')}>${i.name || i.product_id}
-      <span class="sm muted"> ${i.category}</span></td>
+      <span class="sm muted"> ${nameOf('category', i.category ?? '')}</span></td>
       <td class="r muted">${i.quantity}</td>
       <td class="r">${f.exact(i.price)}
         ${i.discount && html`<span class="sm muted block">${f.exact(i.discount)} off the line</span>`}</td></tr>`)}

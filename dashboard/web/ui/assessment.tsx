@@ -40,7 +40,7 @@ export const amountText = ({ amount, currency }: { amount?: string; currency?: s
 /** Summarizes an answer's reasons in one line. */
 export function why({ reasons, fallback }: Assessment) {
   const titles = [...new Set(reasons.map(r => r.title))].join('; ')
-  return fallback ? `Fallback (${fallback})${titles && ': ' + titles}` : titles || 'No rule matched'
+  return fallback ? `Not fully checked${titles && ': ' + titles}` : titles || 'No rule matched'
 }
 
 /** Shows an action. What weir only would have done never looks like something that it did. */

@@ -5,6 +5,7 @@ import { Fragment, h } from '../html.js'
 import { EntityLink } from '../parts.js'
 import { to } from '../router.js'
 import { eventWord, short } from '../say.js'
+import { nameOf } from './names.js'
 
 /** Returns a card's name. Roles that see masks get a mask for its last digits too, which isn't worth showing. */
 export const cardName = ({ last4, fingerprint }: api.Card) =>
@@ -56,9 +57,9 @@ function Row({ e }: { e: api.EvidenceEvent }) {
         ) : (
           <span>{eventWord(e.type)}</span>
         )}
-        {e.card ? <CardLink card={e.card} /> : e.method && <span>{e.method}</span>}
+        {e.card ? <CardLink card={e.card} /> : e.method && <span>{nameOf('method', e.method)}</span>}
         {e.card?.country && <span class="muted">{e.card.country}</span>}
-        {decline && <code class="warn">{decline}</code>}
+        {decline && <span class="warn">{nameOf('decline_code', decline)}</span>}
         {e.customer_id && <EntityLink of={'customer:' + e.customer_id} full={false} />}
       </span>
       <b class="b nw">{e.amount && f.exact(e.amount)}</b>

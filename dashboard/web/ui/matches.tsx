@@ -39,7 +39,7 @@ export function MatchTable({ list, entity, isOneRule }: { list: api.Summary[]; e
               Last matched ({f.zoneWord()})
             </th>
             <th scope="col" class="r">
-              At risk
+              Amount
             </th>
             {isOneRule && (
               <th scope="col">

@@ -1,5 +1,6 @@
 // What people call the values of fields: France rather than FR.
 import { sentence } from '../say.js'
+import { shopName } from './known.js'
 
 const countries = new Intl.DisplayNames('en', { type: 'region' })
 const SPECIAL = new Map(Object.entries({ '(none)': 'Unknown', '(other)': 'Others', dispatched: 'shipped' }))
@@ -15,6 +16,8 @@ const spelled = (words: string) => SPELLINGS.find(one => one.toLowerCase() === w
 export function nameOf(field: string, value: string): string {
   if (field.endsWith('country') && /^[A-Z]{2}$/.test(value)) return countries.of(value) ?? value
   const special = (value === '(none)' && BLANKS.get(field)) || SPECIAL.get(value)
+  const [, kind] = /^(order|customer)(?:_id)?$/.exec(field) ?? []
+  if (kind && !special) return shopName(`${kind}:${value}`) || value
   if (special || !CODES.test(field) || value !== value.toLowerCase()) return special ?? value
   const words = sentence(value)
   return spelled(words) ?? words.replace(/\S+/g, word => spelled(word) ?? word)

@@ -8,17 +8,17 @@ import { ago, number } from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Icon, Severity } from '../../icons.js'
 import { tell, useKeys } from '../../notice.js'
-import { Asked, Panel, Pill, copy, sentenceOf } from '../../parts.js'
+import { Asked, Pill, copy, sentenceOf } from '../../parts.js'
 import { go, to } from '../../router.js'
 import { STATUS, changeWord, plural } from '../../say.js'
 import { present } from '../../store.js'
 import { CaseDock, changes } from '../../ui/cases/dock.js'
 import { caseMoney, unshipped } from '../../ui/cases/money.js'
 import { hasRole } from '../../session.js'
-import { When, date, ordersOf } from './cells.js'
+import { When, ordersOf } from './cells.js'
 import { Days } from './days.js'
 import { Lanes } from './lanes.js'
-import { Against, Blocked, Evidence, Ignored, Reasons } from './reasons.js'
+import { Against, Blocked, Ignored, Reasons } from './reasons.js'
 import { Alerts, History, Orders } from './records.js'
 
 export function Case({ id }: { id: string }) {
@@ -32,12 +32,14 @@ export function Case({ id }: { id: string }) {
   }, [detail?.case.sentence, id])
   return (
     <main class="main case-page case-docked" id="main" tabIndex={-1}>
-      <div class="head">
-        <a class="link sm" href="/inbox">
-          Inbox
-        </a>
-        <span class="muted sm ell">{current}</span>
+      <div class="row case-title">
+        {detail ? <Title of={detail.case} /> : <h1>Case</h1>}
         <span class="sp" />
+        {hasRole('analyst') && !!detail?.orders.total && (
+          <a class="btn s ghost" href={'/rules/new?' + query({ case: current })}>
+            Make a rule from this
+          </a>
+        )}
         <button class="btn s ghost hide-s" onClick={() => copyLink(current)}>
           <Icon name="link" size="12" />
           Copy link
@@ -46,7 +48,6 @@ export function Case({ id }: { id: string }) {
           Next case
         </button>
       </div>
-      {!detail && <h1>Case</h1>}
       <Asked of={asked} missing="This case doesn’t exist" height={320}>
         {detail && <Sheet key={id} of={detail} id={id} path={path} />}
       </Asked>
@@ -71,6 +72,15 @@ async function openNext(id: string) {
   }
 }
 
+const Title = ({ of: c }: { of: api.CaseDetail['case'] }) => (
+  <>
+    <Severity of={c.severity} bare={false} />
+    <h1>{c.sentence}</h1>
+    <Pill of={c.reopened ? ['warn', 'Reopened', 'undo'] : STATUS[c.status as keyof typeof STATUS]} />
+    {c.assignee && <span class="sm muted">Assigned to {c.assignee}</span>}
+  </>
+)
+
 function Sheet({ of, id, path }: { of: api.CaseDetail; id: string; path: string }) {
   const c = of.case
   // The lists are reloaded when any of this changes.
@@ -78,28 +88,25 @@ function Sheet({ of, id, path }: { of: api.CaseDetail; id: string; path: string 
   const lists = { of, path, version }
   return (
     <>
-      <div class="row case-title">
-        <Severity of={c.severity} bare={false} />
-        <h1>{c.sentence}</h1>
-        <Pill of={c.reopened ? ['warn', 'Reopened', 'undo'] : STATUS[c.status as keyof typeof STATUS]} />
-        {c.assignee && <span class="sm muted">Assigned to {c.assignee}</span>}
-      </div>
       <Notes of={of} id={id} />
       <Figures of={of} />
       <div class="grid">
         <div class="c8 col case-stack">
+          <Reasons of={of.reasons} />
           <Lanes {...lists} />
-          <Evidence of={of.reasons} />
-          {of.days.length > 0 && <Days of={of.days} />}
           <Orders {...lists} />
-          <Alerts {...lists} />
+          <details class="fold case-details">
+            <summary>Details</summary>
+            <div class="col case-stack">
+              {of.days.length > 1 && <Days of={of.days} />}
+              <Alerts {...lists} />
+              <Blocked of={of} />
+              {of.ignored.total > 0 && <Ignored of={of.ignored} />}
+            </div>
+          </details>
         </div>
         <div class="c4 col case-stack">
-          <Reasons of={of.reasons} />
-          <Against of={of.against} />
-          {of.ignored.total > 0 && <Ignored of={of.ignored} />}
-          <Blocked of={of} />
-          {hasRole('analyst') && of.orders.total > 0 && <MakeRule id={c.id} />}
+          {of.against.length > 0 && <Against of={of.against} />}
           <History of={of} />
         </div>
       </div>
@@ -147,11 +154,7 @@ function Figures({ of: { case: c, shipped, orders } }: { of: api.CaseDetail }) {
   const figures = [
     [title, caseMoney(sum), ordersOf(sum) + someHeld],
     ['Already shipped', caseMoney(shipped), ordersOf(shipped)],
-    [
-      'First match',
-      date(c.started),
-      `${plural(c.counts.alerts, 'match', 'matches')} of ${plural(c.rules.length, 'rule')}`,
-    ],
+    ['First flagged', `${ago(c.started, present())} ago`, <When time={c.started} />],
     [
       newest ? 'Last order' : 'Last activity',
       `${ago(newest ?? c.last, present())} ago`,
@@ -170,13 +173,3 @@ function Figures({ of: { case: c, shipped, orders } }: { of: api.CaseDetail }) {
     </dl>
   )
 }
-
-const MakeRule = ({ id }: { id: string }) => (
-  <Panel id="p-rule" title="Stop the next one" span={12}>
-    <p class="muted">Draft a rule from what these orders have in common, and see what it would have caught.</p>
-    <a class="btn case-note" href={'/rules/new?' + query({ case: id })}>
-      <Icon name="rule" />
-      Make a rule from this
-    </a>
-  </Panel>
-)

@@ -8,6 +8,7 @@ import { entityOf, entityPath, kindWord, plural, sentence, short } from '../../s
 import { present } from '../../store.js'
 import { cardName } from '../../ui/evidence.js'
 import { RiskBadge } from '../../ui/risk.js'
+import { shopName } from '../../ui/known.js'
 
 /** Returns a date, with its year if that isn't the current one. */
 export function date(time: string) {
@@ -41,12 +42,14 @@ export const hrefOf = (link: api.CaseLink) => to(...entityPath(link.entity))
 
 export function nameOf({ entity, last4 }: api.CaseLink) {
   const { kind, id } = entityOf(entity)
-  return kind === 'card' && last4 ? cardName({ last4, fingerprint: id }) : short(id, kind === 'ip' ? 40 : 14)
+  return kind === 'card' && last4
+    ? cardName({ last4, fingerprint: id })
+    : shopName(entity) || short(id, kind === 'ip' ? 40 : 14)
 }
 
 /** Links to a card, device or other entity by its kind and name. */
 export const Thing = ({ of }: { of: api.CaseLink }) => (
   <a class="link" href={hrefOf(of)} title={entityOf(of.entity).id}>
-    {kindWord(entityOf(of.entity).kind)} {nameOf(of)}
+    {`${kindWord(entityOf(of.entity).kind)} ${nameOf(of).replace(/^Customer /, '')}`}
   </a>
 )

@@ -36,7 +36,7 @@ function rowsOf(members: api.CaseMember[], unfolded: string[]): Row[] {
 }
 
 export function Lanes({ of, path, version }: { of: api.CaseDetail; path: string; version: string }) {
-  const options = { params: { limit: 1000 }, version, first: of.members, of: 'members' }
+  const options = { params: { limit: 1000 }, version, first: of.members, of: 'customers' }
   const { asked, items, pager } = usePages(path + '/members', options)
   const [unfolded, setUnfolded] = useState<string[]>([])
   const toggle = (id: string) => setUnfolded(unfolded.includes(id) ? unfolded.filter(x => x !== id) : [...unfolded, id])
@@ -44,13 +44,7 @@ export function Lanes({ of, path, version }: { of: api.CaseDetail; path: string;
   const rows = rowsOf(items, unfolded)
   const ends = lanes.map((_, lane) => rows.map(r => r.dots.includes(lane)).lastIndexOf(true))
   return (
-    <Panel
-      id="p-members"
-      title={lanes.length ? 'Who shares what' : 'Who is involved'}
-      what={lanes.length ? 'a dot: this member used it' : ''}
-      span={12}
-      footer={pager}
-    >
+    <Panel id="p-members" title={lanes.length ? 'Who shares what' : 'Who is involved'} span={12} footer={pager}>
       <Asked of={asked}>
         {rows.length === 0 ? (
           <p class="muted">The evidence names no customer or order.</p>
@@ -62,7 +56,7 @@ export function Lanes({ of, path, version }: { of: api.CaseDetail; path: string;
                   {lanes.map(link => (
                     <LaneHead key={link.entity} link={link} />
                   ))}
-                  <th>Member</th>
+                  <th>Customer</th>
                   <th class="hide-s">Account opened</th>
                   <th class="r hide-s">Orders</th>
                   <th class="r">At risk</th>
@@ -94,13 +88,14 @@ export function Lanes({ of, path, version }: { of: api.CaseDetail; path: string;
 
 function LaneHead({ link }: { link: api.CaseLink }) {
   const { kind } = entityOf(link.entity)
-  const label = `${kindWord(kind)} ${nameOf(link)}, ${plural(link.members, 'member')}`
+  const label = `${kindWord(kind)} ${nameOf(link)}, ${plural(link.members, 'customer')}`
   return (
     <th class="case-lane" data-kind={kind}>
       <a href={hrefOf(link)} title={label}>
         <Icon name={kindIcon(kind)} />
-        <code aria-hidden="true">{short(nameOf(link).replace('•••• ', '…'), 7)}</code>
-        <b aria-hidden="true">{number(link.members)}</b>
+        <small class="sm" aria-hidden="true">
+          {kind === 'ip' ? 'IP' : kindWord(kind)}
+        </small>
         <span class="sr">{label}</span>
       </a>
     </th>
@@ -160,7 +155,7 @@ const MoreShared = ({ of }: { of: api.CaseDetail['shared'] }) => (
     <ul class="case-points">
       {of.items.slice(MAX_LANES).map(link => (
         <li key={link.entity}>
-          <Thing of={link} /> <span class="muted">{plural(link.members, 'member')}</span>
+          <Thing of={link} /> <span class="muted">{plural(link.members, 'customer')}</span>
         </li>
       ))}
       {of.total > of.items.length && <li class="muted">and {number(of.total - of.items.length)} more</li>}

@@ -1,11 +1,10 @@
 // Why a case looks like fraud, the events behind that, and what was left out of it.
-import { useState } from 'preact/hooks'
 import type * as api from 'weir/api'
 import { number } from '../../format.js'
 import { Fragment, h } from '../../html.js'
-import { Meter, Panel } from '../../parts.js'
+import { Panel } from '../../parts.js'
 import { to } from '../../router.js'
-import { isDriver, plural, predicate, prose, sentence, value } from '../../say.js'
+import { isDriver, plural, predicate, prose, sentence } from '../../say.js'
 import { Drivers } from '../../ui/drivers.js'
 import { EvidenceRows } from '../../ui/evidence.js'
 import { FEW, useFew } from '../../ui/few.js'
@@ -17,7 +16,7 @@ const conditionsOf = ({ evidence }: api.CaseReason) =>
   evidence?.latest?.length ? evidence.latest : (evidence?.first ?? [])
 
 export function Reasons({ of }: { of: api.CaseReason[] }) {
-  const [shown, more] = useFew(of, 'reason')
+  const [shown, more] = useFew(of, 'reason', 4)
   return (
     <Panel id="p-reasons" title="Why it looks like fraud" span={12}>
       <ul class="case-reasons">
@@ -30,63 +29,37 @@ export function Reasons({ of }: { of: api.CaseReason[] }) {
   )
 }
 
-/** Shows a rule's deciding number against its limit. A rule without such a number is explained in its own words. */
+/** Shows a rule with its deciding number, or in its own words if it has none. A click unfolds the evidence. */
 function Why({ of }: { of: api.CaseReason }) {
-  const { alert, alerts } = of
-  const [deciding] = conditionsOf(of)
-  const { what, limit, ratio, over } = deciding
-    ? predicate(deciding)
-    : { what: '', limit: '', ratio: null, over: false }
+  const { alert } = of
+  const conditions = conditionsOf(of).filter(c => !isDriver(c))
+  const deciding = conditions[0] && predicate(conditions[0])
   return (
-    <li class="meter">
-      <div class="t">
-        <a class="link b" href={to('fraud', alert.id)}>
-          {alert.title}
-        </a>
-        {alerts > 1 && <span class="x">{plural(alerts, 'match', 'matches')}</span>}
-      </div>
-      {ratio == null ? (
-        <p class="sm muted">{prose(sentence(alert.reason))}</p>
-      ) : (
-        <>
-          <Meter ratio={ratio} over={over} label={`${value(deciding.observed)} against ${value(deciding.threshold)}`} />
-          <p class="sm">
-            <b class="b">{what}</b> <span class="muted">· matches if {limit}</span>
-          </p>
-        </>
-      )}
-      <Drivers of={conditionsOf(of).filter(isDriver)} />
+    <li>
+      <details>
+        <summary>
+          <b class="b">{alert.title}</b>{' '}
+          <span class="muted">{deciding?.ratio == null ? prose(sentence(alert.reason)) : deciding.what}</span>
+        </summary>
+        {conditions.map((c, i) => {
+          const { what, limit } = predicate(c)
+          return (
+            <div key={i} class="case-condition">
+              {what} {limit && <span class="muted">(rule: {limit})</span>}
+              <Events of={c} />
+            </div>
+          )
+        })}
+        {!conditions.some(c => c.events?.length) && <Events of={{ events: of.evidence?.triggers }} />}
+        <Drivers of={conditionsOf(of).filter(isDriver)} />
+        <p class="case-condition">
+          <Thing of={alert} /> ·{' '}
+          <a class="link" href={to('fraud', alert.id)}>
+            Open this match
+          </a>
+        </p>
+      </details>
     </li>
-  )
-}
-
-export function Evidence({ of }: { of: api.CaseReason[] }) {
-  const [chosen, choose] = useState('')
-  const reason = of.find(r => r.alert.id === chosen) ?? of[0]
-  const conditions = conditionsOf(reason)
-  const choice = of.length > 1 && (
-    <select class="field" aria-label="Rule" value={reason.alert.id} onChange={e => choose(e.currentTarget.value)}>
-      {of.map(({ alert }) => (
-        <option value={alert.id}>{alert.title}</option>
-      ))}
-    </select>
-  )
-  return (
-    <Panel id="p-evidence" title="Evidence" span={12} controls={choice}>
-      <p class="sm muted">
-        {reason.alert.title}: <Thing of={reason.alert} />
-      </p>
-      {conditions.map((c, i) => {
-        const { what, limit } = predicate(c)
-        return (
-          <div key={`${reason.alert.id} ${i}`} class="case-condition">
-            <b class="b">{what}</b> {limit && <span class="muted">· {limit}</span>}
-            <Events of={c} />
-          </div>
-        )
-      })}
-      {!conditions.some(c => c.events?.length) && <Events of={{ events: reason.evidence?.triggers }} />}
-    </Panel>
   )
 }
 
@@ -106,16 +79,12 @@ function Events({ of: { events = [], events_total = 0 } }: { of: Partial<api.Con
 }
 
 export const Against = ({ of }: { of: string[] }) => (
-  <Panel id="p-against" title="What speaks against it" span={12}>
-    {of.length === 0 ? (
-      <p class="muted">Nothing that weir can see.</p>
-    ) : (
-      <ul class="case-points">
-        {of.map(text => (
-          <li key={text}>{text}</li>
-        ))}
-      </ul>
-    )}
+  <Panel id="p-against" title="Why it may be genuine" span={12}>
+    <ul class="case-points">
+      {of.map(text => (
+        <li key={text}>{text}</li>
+      ))}
+    </ul>
   </Panel>
 )
 

@@ -1,7 +1,7 @@
 // A case's orders, alerts and history.
 import { useState } from 'preact/hooks'
 import type * as api from 'weir/api'
-import { exact, number, zoneWord } from '../../format.js'
+import { exact, number } from '../../format.js'
 import { h } from '../../html.js'
 import { Severity } from '../../icons.js'
 import { who } from '../../notice.js'
@@ -44,7 +44,9 @@ export function Orders({ of, path, version }: Props) {
         {items.length === 0 ? (
           <p class="muted">{stoppable ? 'No order at risk is waiting to ship.' : 'This case has no orders.'}</p>
         ) : (
-          <Listing titles={['Order', ['Member', 'hide-s'], ['Placed', 'hide-s'], 'Total', 'Risk', ['State', 'hide-s']]}>
+          <Listing
+            titles={['Order', ['Customer', 'hide-s'], ['Placed', 'hide-s'], 'Total', 'Risk', ['State', 'hide-s']]}
+          >
             {items.map(o => (
               <tr key={o.id}>
                 <td>
@@ -118,16 +120,19 @@ export function Alerts({ of, path, version }: Props) {
 const CHANGES: Record<string, string> = { opened: 'Case opened', alert: 'New evidence', undo: 'Decision undone' }
 
 export function History({ of }: { of: api.CaseDetail }) {
+  // The reasons already list each rule. New evidence is only news once somebody has acted on the case.
+  const firstAction = of.history.findLastIndex(change => !change.title)
+  const changes = of.history.filter((change, i) => change.what !== 'alert' || i < firstAction)
   return (
-    <Panel id="p-history" title="History" what={zoneWord()} span={12}>
+    <Panel id="p-history" title="History" span={12}>
       {hasRole('analyst') && <Comment on={of.case} />}
       <ul class="tl case-history">
-        {of.history.map((change, i) => (
+        {changes.map((change, i) => (
           <li key={i} class={change.title ? 'bad' : ''}>
             <div>
               <b class="b">{CHANGES[change.what] ?? changeWord(change.what)}</b>
               {change.undone && ' (undone)'}
-              <div class="muted">{change.title ?? change.author}</div>
+              <div class="muted">{change.what === 'alert' ? change.title : change.author}</div>
               {change.reason && <p>{change.reason}</p>}
             </div>
             <span class="muted">

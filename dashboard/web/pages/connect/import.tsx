@@ -201,6 +201,7 @@ function Ready(props: { upload: api.ImportUpload; busy: boolean; onStart: () => 
   const open = questions?.length ?? 0
   const conflicts = !!outlook?.conflicts?.length
   const isUsable = !open && !conflicts && !!preview?.rows_used
+  const isKnown = !!outlook?.unchanged && !outlook.new && !outlook.changed && !outlook.replaces?.length
   const isGuess = tables?.some(t => t.guess && !t.omitted)
   const isUnchecked = preview?.check?.state === 'unchecked'
   const found = preview?.orders ? plural(preview.orders, 'order') : plural(preview?.events ?? 0, 'event')
@@ -211,7 +212,7 @@ function Ready(props: { upload: api.ImportUpload; busy: boolean; onStart: () => 
       : !isUsable
         ? ['bad', 'warn', 'weir found nothing to import']
         : isExact(preview)
-          ? ['good', 'check', `weir found ${found}`]
+          ? ['good', 'check', isKnown ? `weir already has ${found} from these files` : `weir found ${found}`]
           : ['warn', 'warn', `weir found ${found}, but some rows have problems`]
   return (
     <Headline tone={tone} icon={icon} title={title} about={namesOf(upload.files)}>
@@ -224,18 +225,14 @@ function Ready(props: { upload: api.ImportUpload; busy: boolean; onStart: () => 
       )}
       <div class="row wrap">
         {isUsable && (
-          <button class={isUnchecked ? 'btn' : 'btn pri'} disabled={busy} onClick={props.onStart}>
-            Import {found}
+          <button class={isUnchecked || isKnown ? 'btn' : 'btn pri'} disabled={busy} onClick={props.onStart}>
+            Import {isKnown ? 'again' : found}
             {isUnchecked && ' unchecked'}
           </button>
         )}
         <button class="btn" onClick={props.onLeave}>
           Cancel
         </button>
-        <span class="muted sm">
-          Nothing has been imported yet.
-          {isUsable && outlook && ' You can undo it later, within the limits below.'}
-        </span>
       </div>
     </Headline>
   )

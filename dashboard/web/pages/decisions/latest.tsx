@@ -7,16 +7,16 @@ import { hms, newDay, number } from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Asked, Panel, State } from '../../parts.js'
 import { route, set, to } from '../../router.js'
-import { sentence, short } from '../../say.js'
 import { Answer, amountText, millis, why } from '../../ui/assessment.js'
+import { OrderName } from '../../ui/named.js'
 import { share } from './summary.js'
 
 const PAGE_SIZE = 15
 const FILTERS: Record<string, [title: string, params: object]> = {
   '': ['All', {}],
   stopped: ['Not approved', { action: 'review,challenge,block' }],
-  fallback: ['Fallbacks', { fallback: true }],
-  differs: ['Differed', { differs: true }],
+  fallback: ['Not fully checked', { fallback: true }],
+  differs: ['Changed afterward', { differs: true }],
 }
 
 /** Links to an answer's details, which open above the page as it is. */
@@ -115,7 +115,7 @@ const Rows = ({ list }: { list: api.AssessmentRecord[] }) => (
           <td class="hide-s">
             {hasOrder(a) ? (
               <a class="plain" href={to('orders', a.order_id)} title={a.order_id}>
-                {short(a.order_id)}
+                <OrderName id={a.order_id} />
               </a>
             ) : (
               <span class="muted">no id</span>
@@ -140,11 +140,11 @@ const Rows = ({ list }: { list: api.AssessmentRecord[] }) => (
 
 /** Says which rules made the stream's action differ from the answer. */
 export function difference({ missed = [], extra = [], mismatched = [] }: NonNullable<api.AssessmentRecord['later']>) {
-  const named = (what: string, rules: string[]) => rules.length && `${what}: ${rules.join(', ')}.`
+  const named = (what: string, rules: string[]) => rules.length && `${what}: ${rules.join(', ').replace(/[._]/g, ' ')}.`
   return [
-    named('Matched only later', missed),
-    named('Matched only at the checkout', extra),
-    named('Different in the events', mismatched),
+    named('Flagged afterward', missed),
+    named('Flagged only at the checkout', extra),
+    named('The order differed from the request in', mismatched),
   ]
     .filter(Boolean)
     .join(' ')
@@ -157,7 +157,7 @@ export function Differing({ of: { from, compared, differing, missed } }: { of: a
   const kinds = `${number(missed)} too lenient, ${number(differing - missed)} too strict`
   const footer = `${share(differing, compared)}: ${kinds}`
   return (
-    <Panel id="p-differing" title="Differed later" what="once the events arrived" footer={differing > 0 && footer}>
+    <Panel id="p-differing" title="Changed afterward" footer={differing > 0 && footer}>
       <Asked of={answer}>
         {list.length > 0 ? (
           <ul class="reasons">
@@ -165,13 +165,13 @@ export function Differing({ of: { from, compared, differing, missed } }: { of: a
               <li key={a.id}>
                 <div class="row wrap">
                   <Answer of={a} />
-                  <DetailLink of={a}>{short(a.order_id)}</DetailLink>
+                  <DetailLink of={a}>
+                    <OrderName id={a.order_id} />
+                  </DetailLink>
                   <span class="sp" />
                   {amountText(a.asked)}
                 </div>
-                <p class="sm muted">
-                  {sentence(a.later!.action)} in hindsight. {difference(a.later!)}
-                </p>
+                <p class="sm muted">{difference(a.later!) || `Afterward, weir would ${a.later!.action} it.`}</p>
               </li>
             ))}
           </ul>

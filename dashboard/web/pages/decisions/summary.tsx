@@ -61,11 +61,11 @@ export function Figures({ of }: { of: api.AssessmentSummary }) {
         <Figure title="Median time" value={latency ? millis(latency.p50_us) : '–'}>
           {latency && `99% within ${millis(latency.p99_us)}`}
         </Figure>
-        <Figure title="Fallbacks" value={number(fallbacks)}>
-          {fallbacks ? `${share(fallbacks, total)} weren’t fully checked` : total > 0 && 'all were fully checked'}
+        <Figure title="Not fully checked" value={number(fallbacks)}>
+          {fallbacks > 0 && share(fallbacks, total)}
         </Figure>
         <BlockedFigure of={of} />
-        <Figure title="Differed later" value={compared ? number(differing) : '–'}>
+        <Figure title="Changed afterward" value={compared ? number(differing) : '–'}>
           {compared ? `of ${number(compared)} compared` : 'none compared yet'}
         </Figure>
       </dl>

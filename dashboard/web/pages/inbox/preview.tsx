@@ -6,10 +6,10 @@ import { useAsk } from '../../api.js'
 import * as f from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Severity } from '../../icons.js'
-import { Asked, Meter } from '../../parts.js'
+import { Asked } from '../../parts.js'
 import { to } from '../../router.js'
 import { changeWord, plural, predicate } from '../../say.js'
-import { VIEW_ONLY, useBlockEffect } from '../../ui/cases/dock.js'
+import { VIEW_ONLY } from '../../ui/cases/dock.js'
 import { caseMoney, moneyNote, unshipped } from '../../ui/cases/money.js'
 import { hasRole } from '../../session.js'
 import type { Shown } from './queue.js'
@@ -34,7 +34,6 @@ export function Preview({ of: c, place, children }: { of: Shown; place: string; 
   const detail = useAsk('/v1/cases/' + encodeURIComponent(c.id), { version: c.revision + c.counts.orders })
   const reasons: api.CaseReason[] = detail.data?.reasons ?? []
   const against: string[] = detail.data?.against ?? []
-  const effect = useBlockEffect(c.gone ? null : c)
   return (
     <aside class="cases-preview" aria-label="Current case">
       <div tabIndex={0} role="group" aria-label="Summary">
@@ -56,18 +55,20 @@ export function Preview({ of: c, place, children }: { of: Shown; place: string; 
             Snoozed until {f.stamp(Date.parse(c.snoozed_until), 0)} {f.zoneWord()}
           </p>
         )}
-        <dl class="cases-figures">
-          <div>
-            <dt>At risk</dt>
-            <dd>{caseMoney(c.at_risk)}</dd>
-          </div>
-          <div>
-            <dt>{unshipped(c)[0]}</dt>
-            <dd>{caseMoney(c.stoppable)}</dd>
-          </div>
-        </dl>
+        {c.at_risk.orders > 0 && (
+          <dl class="cases-figures">
+            <div>
+              <dt>At risk</dt>
+              <dd>{caseMoney(c.at_risk)}</dd>
+            </div>
+            <div>
+              <dt>{unshipped(c)[0]}</dt>
+              <dd>{caseMoney(c.stoppable)}</dd>
+            </div>
+          </dl>
+        )}
         <p class="sm muted">{moneyNote(c.at_risk)}</p>
-        <h3>Why</h3>
+        <h3>Why it looks like fraud</h3>
         <Asked of={detail} missing="Case not found" height={120}>
           <ul>
             {reasons.slice(0, REASONS).map(reason => (
@@ -77,7 +78,7 @@ export function Preview({ of: c, place, children }: { of: Shown; place: string; 
           </ul>
           {against.length > 0 && (
             <>
-              <h3>What speaks against it</h3>
+              <h3>Why it may be genuine</h3>
               <ul>
                 {against.map(text => (
                   <li>{text}</li>
@@ -86,12 +87,6 @@ export function Preview({ of: c, place, children }: { of: Shown; place: string; 
             </>
           )}
         </Asked>
-        {effect && (
-          <>
-            <h3>If you block</h3>
-            <p>{effect}</p>
-          </>
-        )}
       </div>
       <footer class="case-actions">
         {!hasRole('analyst') && <p class="sm muted">{VIEW_ONLY}</p>}
@@ -110,13 +105,10 @@ export function Preview({ of: c, place, children }: { of: Shown; place: string; 
 /** Shows a rule with its deciding condition. */
 function Why({ of: { alert, evidence } }: { of: api.CaseReason }) {
   const deciding = evidence?.latest?.[0] ?? evidence?.first[0]
-  const said = deciding && predicate(deciding)
-  const text = said && [said.what, said.limit].filter(Boolean).join(' · ')
   return (
-    <li class="meter">
-      <b class="b">{alert.title}</b>
-      {said?.ratio != null && <Meter ratio={said.ratio} over={said.over} label={text} />}
-      <p class="sm muted">{text}</p>
+    <li>
+      {alert.title}
+      <p class="sm muted">{deciding && predicate(deciding).what}</p>
     </li>
   )
 }

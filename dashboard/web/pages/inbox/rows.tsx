@@ -2,13 +2,14 @@
 import type { ComponentChildren } from 'preact'
 import * as f from '../../format.js'
 import { Fragment, h } from '../../html.js'
-import { Icon, Severity } from '../../icons.js'
+import { Severity } from '../../icons.js'
 import { Person, Pill } from '../../parts.js'
 import { go, to } from '../../router.js'
-import { STATUS, entityOf, kindIcon, kindNoun, plural, short } from '../../say.js'
+import { STATUS, entityOf, kindWord, plural, short } from '../../say.js'
 import { me, present } from '../../store.js'
 import { caseMoney, moneyNote, stoppableText } from '../../ui/cases/money.js'
 import { hasRole } from '../../session.js'
+import { shopName } from '../../ui/known.js'
 import type { Shown } from './queue.js'
 import type { Visit } from './visit.js'
 
@@ -18,7 +19,7 @@ export function groupsOf(rows: Shown[], visit: Visit | undefined, isNew: Map<str
   const recent = visit ? rows.filter(c => isNew.get(c.id)) : []
   return [
     { title: `New since ${f.stamp(visit?.at ?? 0, 0)}`, rows: recent, isNew: true },
-    { title: recent.length ? 'Earlier' : 'All cases', rows: rows.filter(c => !recent.includes(c)), isNew: false },
+    { title: recent.length ? 'Earlier' : 'Possible fraud', rows: rows.filter(c => !recent.includes(c)), isNew: false },
   ].filter(group => group.rows.length > 0)
 }
 
@@ -94,31 +95,21 @@ export function Row({ of: c, isNew, current, selected, wide, onToggle, onPoint }
           />
         )}
       </label>
-      <span title={c.severity}>
-        <Severity of={c.severity} bare />
-        <span class="sr">{c.severity}</span>
-      </span>
+      <Severity of={c.severity} />
       <span class="cases-what">
-        <a
-          class="ell plain"
-          id={'case-' + c.id}
-          href={href}
-          title={c.sentence}
-          tabIndex={current ? 0 : -1}
-          onFocus={onPoint}
-        >
+        <a class="plain" id={'case-' + c.id} href={href} tabIndex={current ? 0 : -1} onFocus={onPoint}>
           {c.sentence}
         </a>
         <span class="cases-facts">{c.gone ? 'No longer in this list' : <Facts of={c} />}</span>
       </span>
       <span class="cases-money" title={moneyNote(c.at_risk)}>
-        <b class="b">{c.at_risk.orders ? caseMoney(c.at_risk) : '–'}</b>
+        <b class="b">{c.at_risk.orders > 0 && caseMoney(c.at_risk)}</b>
         <span class="sm muted">{stoppableText(c)}</span>
       </span>
       <span class="cases-age sm muted nw" title={`Started ${f.moment(Date.parse(c.started))} ${f.zoneWord()}`}>
         {f.ago(c.started, present())}
       </span>
-      <Person name={c.assignee} mine={c.assignee === me.value} />
+      {c.assignee && <Person name={c.assignee} mine={c.assignee === me.value} />}
     </li>
   )
 }
@@ -128,27 +119,16 @@ export function Status({ of: c }: { of: Shown }) {
   return c.status === 'open' ? null : <Pill of={STATUS[c.status as 'open']} />
 }
 
+/** Says whom a case is about. Its sentence already has the numbers. */
 function Facts({ of: c }: { of: Shown }) {
-  const { members, orders, declines, shared } = c.counts
-  const { kind, id } = entityOf(c.entity)
-  const about = entityOf(c.about?.entity ?? c.entity)
-  const facts = [
-    ...(about.kind === 'ip' && (c.about || members > 1) ? [[kindIcon('ip'), about.id]] : []),
-    members > 1 ? ['users', plural(members, 'customer')] : [kindIcon(kind), short(id, 18)],
-    ...Object.entries(shared).map(([kind, n]) => [kindIcon(kind), f.number(n), ' shared: ' + kindNoun(kind)]),
-    ...(orders ? [['box', plural(orders, 'order')]] : []),
-    ...(declines ? [['x', f.number(declines) + ' declined']] : []),
-  ]
+  const { members, orders } = c.counts
+  const about = c.about?.entity ?? c.entity
+  const { kind, id } = entityOf(about)
+  const name = shopName(about) || `${kindWord(kind)} ${kind === 'ip' ? id : short(id, 24)}`
   return (
     <>
       <Status of={c} />
-      {facts.map(([icon, text, unseen]) => (
-        <span title={unseen && text + unseen}>
-          <Icon name={icon} size="12" />
-          {text}
-          {unseen && <span class="sr">{unseen}</span>}
-        </span>
-      ))}
+      {members > 1 && kind !== 'ip' ? plural(orders, 'order') : name}
     </>
   )
 }

@@ -6,7 +6,7 @@ import { Fragment, h } from '../../html.js'
 import { tell } from '../../notice.js'
 import { AsOf, Asked, State } from '../../parts.js'
 import { to } from '../../router.js'
-import { plural, prose } from '../../say.js'
+import { prose } from '../../say.js'
 import { openCases } from '../../store.js'
 import { isDemoLoading } from '../../ui/demo.js'
 import { advice, hasCases, hidden, openIncidents, setHidden, stuck, suggestions, toDo } from '../../ui/inbox.js'
@@ -25,9 +25,6 @@ export function Kinds({ current }: { current: Kind }) {
     stuck: stuck.value.data?.findings.reduce((n, row) => n + (row.orders || row.alerts), 0),
     suggestions: suggestions.value.filter(s => !isHidden(s)).length,
   }
-  // The heading and the badge count each rule's orders as one thing to do.
-  const groups = stuck.value.data?.findings.length ?? 0
-  const isGrouped = groups < (counts.stuck ?? 0) && !isDemoLoading.value
   return (
     <nav class="inbox-kinds scroll" aria-label="Show">
       {Object.entries(KINDS).map(([kind, word]) => (
@@ -37,14 +34,13 @@ export function Kinds({ current }: { current: Kind }) {
           aria-current={kind === current || undefined}
         >
           {word} {!!counts[kind] && !isDemoLoading.value && <b class="b">{number(counts[kind])}</b>}
-          {kind === 'stuck' && isGrouped && ` in ${plural(groups, 'group')}`}
         </a>
       ))}
     </nav>
   )
 }
 
-const Section = (props: { title: string; note: ComponentChildren; children: ComponentChildren }) => (
+const Section = (props: { title: string; note?: ComponentChildren; children: ComponentChildren }) => (
   <section aria-label={props.title}>
     <div class="inbox-group">
       <h2>{props.title}</h2>
@@ -58,7 +54,7 @@ export function OpenIncidents() {
   const incidents = openIncidents.value.data?.incidents ?? []
   if (!incidents.length) return null
   return (
-    <Section title="Open incidents" note="biggest loss first">
+    <Section title="Open incidents">
       {incidents.map(i => (
         <IncidentItem key={i.id} of={i} />
       ))}
@@ -85,7 +81,7 @@ export function Rest() {
   return (
     <>
       {rules.length > 0 && (
-        <Section title="Stuck orders" note="a late parcel leaves this list once it ships">
+        <Section title="Stuck orders">
           {rules.map(row => (
             <StuckItem key={row.rule} of={row} />
           ))}

@@ -16,7 +16,7 @@ import { explain } from './outcome.js'
 function headline(order: api.Order, verdict: api.Verdict | null) {
   const { risk_status, state, outcome } = order
   if (state.deleted_at) return 'The shop deleted this order, so no figure counts it'
-  if (risk_status === 'blocked') return 'This order must not be paid'
+  if (risk_status === 'blocked') return 'Don’t accept payment for this order'
   if (risk_status === 'challenged') return 'The shopper hasn’t passed the challenge'
   if (risk_status === 'held' && hasLeft(order)) return 'This order shipped despite its hold'
   if (risk_status === 'held') return state.cancelled_at ? 'Cancelled before it shipped' : 'Don’t ship this order'

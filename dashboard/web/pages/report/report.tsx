@@ -10,7 +10,7 @@ import { route, set, to } from '../../router.js'
 import { plural, prose, sentence } from '../../say.js'
 import { Days } from '../../ui/ledger/days.js'
 import { Advice, Amount, Figure, Precision, gotThrough } from '../../ui/ledger/figures.js'
-import { goodShare, needsChange, prevented, sumText } from '../../ui/ledger/figures.js'
+import { goodShare, needsChange, notesOf, prevented, sumText } from '../../ui/ledger/figures.js'
 import { Prevented } from '../../ui/ledger/prevented.js'
 import { filterWord, filtersIn, shownFilters } from '../../ui/metric/view.js'
 import { NoOrders, hasOrders } from '../../ui/noorders.js'
@@ -80,7 +80,7 @@ function headline({ all, orders }: api.Ledger) {
     all.held.orders && `held ${plural(all.held.orders, 'order')}`,
     turnedAway && `turned away ${plural(turnedAway, 'suspicious order')}`,
   ].filter(Boolean)
-  return `${soFar} ${done.join(', ') || 'stopped no fraud'} and bothered ${customers}.`
+  return `${soFar} ${done.join(', ') || 'stopped no fraud'} and flagged ${customers} by mistake.`
 }
 
 function lead({ ledger: { all, orders, unjudged }, before }: api.LedgerReport) {
@@ -92,7 +92,7 @@ function lead({ ledger: { all, orders, unjudged }, before }: api.LedgerReport) {
     all.pending.orders > 0 && `Still pending: ${plural(all.pending.orders, 'matched order')}.`,
     before &&
       `The week before: ${sumText(before.stopped)} stopped, ${sumText(gotThrough(before))} got through, ` +
-        `${plural(before.good_customers, 'good customer')} bothered.`,
+        `${plural(before.good_customers, 'good customer')} flagged by mistake.`,
   ]
     .filter(Boolean)
     .join(' ')
@@ -122,7 +122,6 @@ function Sheet({ of }: { of: api.LedgerReport }) {
 
 function Fraud({ of }: { of: api.LedgerReport }) {
   const { ledger, highlights } = of
-  const notes = [ledger.maturity.text, ...ledger.notes.map(note => note.text)].join(' ')
   return (
     <>
       <Figures of={of} />
@@ -148,10 +147,14 @@ function Fraud({ of }: { of: api.LedgerReport }) {
       </div>
       {ledger.all.matched + ledger.rules.length > 0 && <Rules of={ledger} />}
       <footer>
-        Stopped: proven fraud that was blocked, or cancelled after a match and before it shipped. Got through: other
-        fraud that was shipped, or paid and not held. Precision comes with its 95% interval, or as a range if orders
-        were prevented. {prose(notes)} Days are in {ledger.time_zone} time. Outcomes as of{' '}
-        {f.day(Date.parse(ledger.as_of), true)}.
+        <details class="fold">
+          <summary>Details</summary>
+          Stopped: proven fraud that was blocked, or cancelled after a match and before it shipped. Got through: other
+          fraud that was shipped, or paid and not held. Precision is a range if orders were prevented. {notesOf(
+            ledger,
+          )}{' '}
+          Days are in {ledger.time_zone} time. Outcomes as of {f.day(Date.parse(ledger.as_of), true)}.
+        </details>
       </footer>
     </>
   )
@@ -183,7 +186,7 @@ function Figures({ of: { ledger, before, complete, decisions } }: { of: api.Ledg
         <Amount of={gotThrough(all)} />
       </Figure>
       <Figure
-        name="Good customers bothered"
+        name="Good customers flagged"
         note={!all.pending.orders ? share : `${plural(all.pending.orders, 'order')} pending`}
       >
         {f.number(all.good_customers)}
@@ -206,7 +209,7 @@ function Rules({ of: { rules, all, from, to: until } }: { of: api.Ledger }) {
         <td class="r hide-s">{n ? f.number(n) : '–'}</td>
       ))}
       <td class="r hide-s">
-        <Precision of={a} />
+        <Precision of={a} isBrief />
       </td>
       <td class="r b">
         <Amount of={a.stopped} />

@@ -7,6 +7,7 @@ import { Icon } from '../../icons.js'
 import { Asked, Dialog, Panel, Pill } from '../../parts.js'
 import { set, to } from '../../router.js'
 import { plural, sentence } from '../../say.js'
+import { shop } from '../../shop.js'
 
 type Answer = Omit<ReturnType<typeof useLive>, 'data'> & { data: api.Findings | null }
 
@@ -67,7 +68,7 @@ export function Sees({ of, id, onlyProblems }: { of: Answer; id: string; onlyPro
 
 /** Warns of silent providers, and of blind and warming rules, above the list of rules. */
 export function Warnings({ of }: { of: Answer }) {
-  const blind = countBlind(of.data?.rules)
+  const blind = shop.value.imports_only ? 0 : countBlind(of.data?.rules) // rules skip imported orders
   const warming = of.data?.warming ?? []
   const until = warming.length > 0 && untilText(warming)
   return (

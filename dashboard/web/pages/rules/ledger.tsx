@@ -7,10 +7,10 @@ import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
 import { Asked, State } from '../../parts.js'
 import { route, set, to } from '../../router.js'
-import { plural, prose, sentence } from '../../say.js'
+import { plural, sentence } from '../../say.js'
 import { Days } from '../../ui/ledger/days.js'
 import { Advice, Amount, Figure, Precision, goodShare, gotThrough } from '../../ui/ledger/figures.js'
-import { percentOf, prevented, sumText } from '../../ui/ledger/figures.js'
+import { notesOf, prevented } from '../../ui/ledger/figures.js'
 import { Prevented } from '../../ui/ledger/prevented.js'
 import { hasRole } from '../../session.js'
 
@@ -33,12 +33,11 @@ export function useLedger(rule?: string) {
 
 type Loaded = ReturnType<typeof useLedger>
 
-/** Returns a note's text without the name of the setting, which only helps whoever runs weir. */
-const withoutSetting = (note: { text: string }) => note.text.replace(' (decide.retention)', '')
-
 function Frame({ of, render }: { of: Loaded; render: (ledger: api.Ledger) => ComponentChildren }) {
   const { answer, ledger, rule, from, until } = of
   if (answer.error?.status === 404) return null
+  // These notes say that the figures are too low. The others wait behind Details.
+  const gaps = ledger?.notes.filter(note => ['dropped', 'behind'].includes(note.kind)) ?? []
   const isCustom = !!until || !(from in PERIODS)
   const dateOf = (t: number) => day(t, true, { timeZone: ledger?.time_zone })
   return (
@@ -70,7 +69,7 @@ function Frame({ of, render }: { of: Loaded; render: (ledger: api.Ledger) => Com
           {ledger && render(ledger)}
         </Asked>
       </div>
-      {!!ledger?.notes.length && <footer>{prose(ledger.notes.map(withoutSetting).join(' '))}</footer>}
+      {gaps.length > 0 && <footer>{gaps.map(note => note.text).join(' ')}</footer>}
     </section>
   )
 }
@@ -80,30 +79,27 @@ interface FiguresProps {
   ledger: api.Ledger
   name: string
   sum: api.LedgerSum
-  note: string
 }
 
 /** Shows an account's four main figures. The second differs between one rule and all. */
-function Figures({ of, ledger, name, sum, note }: FiguresProps) {
+function Figures({ of, ledger, name, sum }: FiguresProps) {
   const share = goodShare(of, ledger)
-  const { fraud } = ledger.orders
-  const stopped = of.stopped.orders > 0 ? `, ${percentOf(of.stopped.orders / fraud)} of fraudulent ones` : ''
   return (
     <dl class="kpis">
-      <Figure name="Fraud stopped" note={plural(of.stopped.orders, 'order') + stopped}>
+      <Figure name="Fraud stopped" note={plural(of.stopped.orders, 'order')}>
         <Amount of={of.stopped} />
       </Figure>
-      <Figure name={name} note={plural(sum.orders, 'order') + note}>
+      <Figure name={name} note={plural(sum.orders, 'order')}>
         <Amount of={sum} />
       </Figure>
       <Figure
-        name="Good orders matched"
-        note={plural(of.good_customers, 'customer') + (share && `, ${share} of good orders`)}
+        name="Flagged by mistake"
+        note={plural(of.good_customers, 'good customer') + (share && `, ${share} of good orders`)}
       >
         <Amount of={of.good} />
       </Figure>
-      <Figure name="Precision" note={`${number(of.matched)} matched, ${number(of.pending.orders)} pending`}>
-        <Precision of={of} otherwise={of.matched ? 'too early to say' : 'no matches'} />
+      <Figure name="Precision" note={of.fraud + of.good.orders > 0 && 'of flagged orders were fraud'}>
+        <Precision of={of} isBrief otherwise={of.matched ? 'too early to say' : 'no matches'} />
       </Figure>
     </dl>
   )
@@ -116,15 +112,9 @@ function All({ ledger }: { ledger: api.Ledger }) {
   if (!hasResults(all) && !orders.fraud) return <Nothing matched={all.matched} ledger={ledger} />
   return (
     <>
-      <Figures
-        of={all}
-        ledger={ledger}
-        name="Fraud that got through"
-        sum={gotThrough(all)}
-        note={`, ${number(all.missed.orders)} of them unmatched`}
-      />
-      <Fraud of={ledger} />
+      <Figures of={all} ledger={ledger} name="Fraud that got through" sum={gotThrough(all)} />
       <More account={all} of={ledger}>
+        <Fraud of={ledger} />
         <Prevented of={all} />
         <Days days={all.days ?? []} below={gotThrough} belowWords="got through" />
       </More>
@@ -166,15 +156,13 @@ const Upload = () =>
 
 /** Keeps details, and the explanation of the figures, behind one line. */
 const More = (props: { account: api.LedgerAccount; of: api.Ledger; children?: ComponentChildren }) => (
-  <details class="ledger-more">
-    <summary class="sm">
-      {prevented(props.account).orders > 0 && `Also prevented: ${sumText(prevented(props.account))}. `}Details
-    </summary>
+  <details class="fold ledger-more">
+    <summary class="sm">Details</summary>
     {props.children}
     <p class="sm muted">
-      Precision is the share of matches that were fraud, with its 95% interval in brackets. It is only a range, such as
-      “24% to 65%”, if some matches were prevented: nobody knows whether those were fraud.{' '}
-      {prose(props.of.maturity.text)}
+      Precision is the share of matches that were fraud: <Precision of={props.account} />. Brackets show its 95%
+      interval. It is only a range, such as “24% to 65%”, if some matches were prevented: nobody knows whether those
+      were fraud. {notesOf(props.of)}
     </p>
   </details>
 )
@@ -183,11 +171,11 @@ const More = (props: { account: api.LedgerAccount; of: api.Ledger; children?: Co
 function Fraud({ of: { orders, all } }: { of: api.Ledger }) {
   const [stopped, through] = [all.stopped.orders, gotThrough(all).orders]
   const rest = orders.fraud - stopped - through
-  if (rest <= 0) return null
+  if (!orders.fraud || rest < 0) return null
   return (
     <p class="ledger-rest sm muted">
-      Fraud: {plural(orders.fraud, 'order')}. Stopped: {number(stopped)}. Got through: {number(through)}. Failed anyway,
-      prevented or not judged: {number(rest)}.
+      Fraud: {plural(orders.fraud, 'order')}. Stopped: {number(stopped)}. Got through: {number(through)}, of which no
+      rule matched {number(all.missed.orders)}. Failed anyway, prevented or not judged: {number(rest)}.
     </p>
   )
 }
@@ -215,7 +203,7 @@ function Details({ r, ledger }: { r: api.LedgerRule; ledger: api.Ledger }) {
     )
   return (
     <>
-      <Figures of={r} ledger={ledger} name="Matched fraud that got through" sum={r.flagged} note="" />
+      <Figures of={r} ledger={ledger} name="Matched fraud that got through" sum={r.flagged} />
       <ul class="ledger-notes sm">
         <li>
           <Advice of={r} />. {r.advice.why}

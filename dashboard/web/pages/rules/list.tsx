@@ -2,7 +2,7 @@
 import type * as api from 'weir/api'
 import { useAsk, useLive } from '../../api.js'
 import { clock, number } from '../../format.js'
-import { Fragment, h } from '../../html.js'
+import { h } from '../../html.js'
 import { Icon } from '../../icons.js'
 import { AsOf, Asked, Pill, Spark, State } from '../../parts.js'
 import { route, set, to } from '../../router.js'
@@ -29,11 +29,12 @@ interface Row {
   hours?: number[]
 }
 
-/** Puts the rules that matched first; among them, those that need a change, and then the live ones. */
+/** Puts the rules that matched first; among them, the live ones, and then those that need a change. */
 const rankOf = ({ result, hours, state }: Row) => [
   Number(!!(result || hours)),
-  Number(!!result && needsChange(result)),
   Number(state === 'live'),
+  Number(!!result && needsChange(result)),
+  Number(result?.stopped.amount ?? 0),
   result?.matched ?? 0,
 ]
 
@@ -68,23 +69,16 @@ export function RuleList() {
   const rows = rowsOf(all, results.ledger, hourly.data?.rules).filter(({ id, title, state, rule }) =>
     [id, title, state, rule?.typology, rule?.action].join(' ').toLowerCase().includes(q.toLowerCase()),
   )
-  const states = Object.keys(RULE_STATE).flatMap(state => {
-    const n = all.filter(r => r.state === state).length
-    return n ? `${n} ${state}` : []
-  })
+  const isDetailed = params.has('details')
   return (
     <main class="main" id="main" tabIndex={-1}>
       <div class="head wrap">
         <h1>Rules</h1>
-        <p>{states.join(', ')}</p>
         <span class="sp" />
         <Offer />
         <a class="btn s" href="/learn">
           Suggestions and models
         </a>
-        <button class="btn s" aria-haspopup="dialog" onClick={() => set({ coverage: '1' })}>
-          Coverage
-        </button>
         <a class="btn pri s" href="/rules/new">
           <Icon name="plus" size="12" />
           New rule
@@ -103,19 +97,26 @@ export function RuleList() {
       <section class="panel" aria-labelledby="p-rules">
         <header>
           <h2 id="p-rules">All rules</h2>
-          <p>those that matched come first; the totals leave out rules in shadow</p>
           <span class="sp" />
+          {isDetailed && (
+            <button class="btn s" aria-haspopup="dialog" onClick={() => set({ coverage: '1' })}>
+              Coverage
+            </button>
+          )}
+          <button class="btn s" aria-pressed={isDetailed} onClick={() => set({ details: isDetailed ? '' : '1' })}>
+            Details
+          </button>
           <SearchField small label="Search rules" value={q} onSearch={q => set({ q })} />
         </header>
         <AsOf of={[rules, hourly, coverage, results.answer]} />
-        {rows.length > 0 && <Table rows={rows} coverage={coverage} from={Date.parse(hourly.data?.from)} />}
+        {rows.length > 0 && (
+          <Table rows={rows} isDetailed={isDetailed} coverage={coverage} from={Date.parse(hourly.data?.from)} />
+        )}
         {rows.length === 0 && (
           <div class="body">
             <Asked of={rules} height={300}>
               <State icon="inbox" title={q ? 'No matching rules' : 'No rules yet'}>
-                {q
-                  ? 'You can search by id, title, state, typology or action.'
-                  : 'Add one, or apply a file with weir rules apply.'}
+                {q ? 'You can search by name, state, kind of fraud or action.' : 'Choose New rule to write one.'}
               </State>
             </Asked>
           </div>
@@ -155,7 +156,14 @@ function partsOf(r: api.LedgerRule) {
     .join(', ')
 }
 
-function Table({ rows, coverage, from }: { rows: Row[]; coverage: ReturnType<typeof useCoverage>; from: number }) {
+interface TableProps {
+  rows: Row[]
+  coverage: ReturnType<typeof useCoverage>
+  from: number
+  isDetailed: boolean
+}
+
+function Table({ rows, coverage, from, isDetailed }: TableProps) {
   return (
     <div class="scroll">
       <table class="tbl rules">
@@ -174,9 +182,11 @@ function Table({ rows, coverage, from }: { rows: Row[]; coverage: ReturnType<typ
             <th scope="col" class="r" title="Without attempts that the checkout stopped before they sent an event">
               <span class="hide-s">Matches, </span>24 h
             </th>
-            <th scope="col" class="r hide-s" title="The share of orders that have what the rule needs">
-              Coverage
-            </th>
+            {isDetailed && (
+              <th scope="col" class="r hide-s" title="The share of orders that have what the rule needs">
+                Coverage
+              </th>
+            )}
           </tr>
         </thead>
         <tbody>
@@ -188,27 +198,27 @@ function Table({ rows, coverage, from }: { rows: Row[]; coverage: ReturnType<typ
                 </a>{' '}
                 {state !== 'live' && <Pill of={RULE_STATE[state as 'live'] ?? ['', sentence(state)]} />}
                 {rule && <RuleAction of={rule} />}
-                {result && (
-                  <small class="block muted">
-                    {partsOf(result)}
-                    {needsChange(result) && (
-                      <>
-                        . <Advice of={result} />
-                      </>
-                    )}
+                {result && isDetailed && <small class="block muted">{partsOf(result)}</small>}
+                {result && needsChange(result) && (
+                  <small class="block">
+                    <Advice of={result} />
                   </small>
                 )}
-                <span class="only-s">
-                  <Sees of={coverage} id={id} onlyProblems />
-                </span>
+                {isDetailed && (
+                  <span class="only-s">
+                    <Sees of={coverage} id={id} onlyProblems />
+                  </span>
+                )}
               </td>
               <td class="r">{result && number(result.matched)}</td>
               <td class="r hide-s">{result && <Amount of={result.stopped} />}</td>
-              <td class="r hide-s">{result && <Precision of={result} />}</td>
+              <td class="r hide-s">{result && <Precision of={result} isBrief={!isDetailed} />}</td>
               <td class="r by-hour">{hours && <Hours counts={hours} from={from} />}</td>
-              <td class="r hide-s sees">
-                <Sees of={coverage} id={id} />
-              </td>
+              {isDetailed && (
+                <td class="r hide-s sees">
+                  <Sees of={coverage} id={id} />
+                </td>
+              )}
             </tr>
           ))}
         </tbody>

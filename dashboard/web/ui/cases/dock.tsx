@@ -5,9 +5,8 @@ import { Fragment, h } from '../../html.js'
 import { undoLast, useKeys, who } from '../../notice.js'
 import { me } from '../../store.js'
 import { hasRole } from '../../session.js'
-import { useDryRun } from './confirm.js'
 import { type Action, type Target, decideNow, targetOf } from './decide.js'
-import { BLOCK, DecisionDialog, type Question } from './dialog.js'
+import { DecisionDialog, type Question } from './dialog.js'
 import { isDecided } from './money.js'
 
 export { changes, decideCase } from './decide.js'
@@ -68,31 +67,15 @@ export function useDecisions(subject: Subject | null, onDone?: (action: Action) 
   }
 }
 
-/** Returns a sentence that says what "Block" would do to a case that awaits a decision, or '' if that is unknown. */
-export function useBlockEffect(of: api.CaseSummary | null) {
-  const asks = of && hasRole('analyst') && !isDecided(of.status)
-  const version = [of?.revision, of?.stoppable, of?.counts]
-  return useDryRun('/v1/cases', asks ? { cases: [{ id: of.id }], ...BLOCK } : null, version).effect?.summary ?? ''
-}
-
 export const VIEW_ONLY = 'Deciding on cases requires the analyst role.'
 
 /** The bar at the bottom of a case's page. Give the page's `main` the class `case-docked`, to leave room for it. */
 export function CaseDock({ of, onDone }: { of: api.CaseSummary; onDone?: (action: Action) => void }) {
   const { buttons, dialog } = useDecisions(subjectOf(of), onDone)
-  const effect = useBlockEffect(of)
   return (
     <>
       <section class="case-dock case-actions" aria-label="Decision">
-        <p class="muted sm">
-          {hasRole('analyst')
-            ? effect && (
-                <>
-                  <b class="b">If you block:</b> {effect}
-                </>
-              )
-            : VIEW_ONLY}
-        </p>
+        <p class="muted sm">{!hasRole('analyst') && VIEW_ONLY}</p>
         {buttons}
       </section>
       {dialog}

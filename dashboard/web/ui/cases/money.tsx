@@ -8,7 +8,7 @@ type Amounts = Pick<api.CaseSummary, 'at_risk' | 'stoppable' | 'held'>
 
 /** Returns the amount, followed by those in currencies without an exchange rate: "€120.00 + ¥5,000". */
 export function caseMoney(m: api.CaseMoney) {
-  const all = [...(m.unknown ? [] : [m]), ...(m.unconverted ?? [])].map(f.exact)
+  const all = [...(m.unknown ? [] : [m]), ...(m.unconverted ?? [])].map(f.figureMoney)
   if (all.length > 2) return `${all[0]} + ${all.length - 1} currencies`
   return all.join(' + ') || 'Unknown amount'
 }
@@ -34,14 +34,19 @@ export function stoppableText(c: api.CaseSummary) {
   if (!c.at_risk.orders) return c.counts.blocked_at_checkout ? 'blocked at checkout' : 'nothing at risk'
   if (!c.stoppable.orders) return isDecided(c.status) ? 'shipped' : 'too late to stop'
   const [title, sum] = unshipped(c)
-  return `${sum.orders === c.at_risk.orders ? 'all' : caseMoney(sum)} ${title.toLowerCase()}`
+  return `${sum.orders === c.at_risk.orders ? '' : caseMoney(sum) + ' '}${title.toLowerCase()}`
 }
 
 export function Totals({ of }: { of: Amounts }) {
   const leftOut = of.at_risk.orders_left_out
   return (
     <span title={moneyNote(of.at_risk)}>
-      <b class="b">{caseMoney(of.at_risk)}</b> at risk, <b class="b">{caseMoney(of.stoppable)}</b> can still be stopped
+      <b class="b">{caseMoney(of.at_risk)}</b> at risk
+      {of.stoppable.orders < of.at_risk.orders && (
+        <>
+          , <b class="b">{caseMoney(of.stoppable)}</b> can still be stopped
+        </>
+      )}
       {of.held.orders > 0 && `, of which ${caseMoney(of.held)} is held or blocked`}
       {leftOut && !of.at_risk.unconverted ? <> ({plural(leftOut, 'order')} without a total)</> : null}
     </span>

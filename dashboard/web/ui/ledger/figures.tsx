@@ -3,7 +3,7 @@ import type { ComponentChildren } from 'preact'
 import type * as api from 'weir/api'
 import * as f from '../../format.js'
 import { h } from '../../html.js'
-import { plural } from '../../say.js'
+import { plural, prose } from '../../say.js'
 import { caseMoney, moneyNote } from '../cases/money.js'
 
 const plus = <T extends api.Money>(a: T, b: api.Money): T => ({
@@ -65,26 +65,49 @@ export function goodShare({ good_share }: api.LedgerAccount, { orders, notes }: 
 export const intervalText = ({ low, high }: { low: number; high: number }) =>
   `${percentOf(low).slice(0, -1)}–${percentOf(high)}`
 
-/** Shows a share with its 95% interval, or `otherwise` if it rests on no orders. */
-export const Proportion = ({ of, otherwise = '–' }: { of?: api.Proportion; otherwise?: string }) =>
+/** Shows a share, or `otherwise` if it rests on no orders. With `isBrief`, its 95% interval is only a tooltip. */
+export const Proportion = ({
+  of,
+  otherwise = '–',
+  isBrief,
+}: {
+  of?: api.Proportion
+  otherwise?: string
+  isBrief?: boolean
+}) =>
   of?.of ? (
     <span title={`Of ${plural(of.of, 'order')}. The 95% interval is ${intervalText(of)}.`}>
-      {percentOf(of.value)} <small class="muted w4">({intervalText(of)})</small>
+      {percentOf(of.value)}
+      {!isBrief && <small class="muted w4"> ({intervalText(of)})</small>}
     </span>
   ) : (
     <small class="muted w4">{otherwise}</small>
   )
 
 /** Shows an account's precision, or its bounds if prevented orders never had the chance of a chargeback. */
-export const Precision = ({ of: { bounds, precision }, otherwise }: { of: api.LedgerAccount; otherwise?: string }) =>
-  bounds ? (
+export const Precision = ({
+  of: { bounds, precision },
+  ...rest
+}: {
+  of: api.LedgerAccount
+  otherwise?: string
+  isBrief?: boolean
+}) =>
+  bounds && !(rest.isBrief && bounds.unproven === bounds.of) ? (
     <span
       title={`${f.number(bounds.unproven)} of ${plural(bounds.of, 'order')} were prevented, and may be fraud or good.`}
     >
       {percentOf(bounds.low)} to {percentOf(bounds.high)}
     </span>
   ) : (
-    <Proportion of={precision} otherwise={otherwise} />
+    <Proportion of={precision} {...rest} />
+  )
+
+/** Joins a ledger's notes for a page, which needs neither the disputes that were won nor the name of a setting. */
+export const notesOf = ({ maturity, notes }: api.Ledger) =>
+  prose([maturity, ...notes.filter(note => note.kind !== 'won_back')].map(note => note.text).join(' ')).replace(
+    ' (decide.retention)',
+    '',
   )
 
 const ADVICE: Record<string, string> = {
