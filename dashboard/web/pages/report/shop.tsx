@@ -26,7 +26,11 @@ export function Sales({ of: { from, to, time_zone: tz } }: { of: api.Ledger }) {
   const why: api.WhyOutputBody | null = sales.data
   const orders: number = counted.data?.series[0]?.points[0]?.value ?? 0
   const currency = why?.currency ?? ''
-  const money = f.exact({ amount: String(Math.round(why?.after ?? 0)), currency, exponent: f.exponentOf(currency) })
+  const money = f.figureMoney({
+    amount: String(Math.round(why?.after ?? 0)),
+    currency,
+    exponent: f.exponentOf(currency),
+  })
   return (
     <Asked of={sales.data ? counted : sales} height={60}>
       <h2 class="report-headline report-sales">
@@ -74,7 +78,7 @@ export function Incidents({ of: { from, to } }: { of: api.Ledger }) {
           <li key={i.id}>
             <b class="b">{i.title}</b>{' '}
             {i.ended_at ? f.span(startOf(i), endOf(i), 0) : 'since ' + f.stamp(startOf(i), 0)}
-            {i.lost && `, about ${f.exact(i.lost)} lost`}.
+            {i.lost && `, about ${f.figureMoney(i.lost)} lost`}.
           </li>
         ))}
       </ul>
