@@ -15,6 +15,8 @@ export const NEEDS = {
   taxes: 'count(taxes)',
   shipping: 'count(shipping)',
   discounts: 'count(discounts)',
+  categories: 'count(main_category)',
+  countries: 'count(country)',
 }
 export type Need = keyof typeof NEEDS | 'shipments'
 

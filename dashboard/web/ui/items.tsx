@@ -8,6 +8,7 @@ import { Icon, Severity } from '../icons.js'
 import { Asked, State } from '../parts.js'
 import { to } from '../router.js'
 import { changeWord, entityOf, kindWord, plural, prose, short } from '../say.js'
+import { shopName } from './known.js'
 import { hasRole } from '../session.js'
 import { present } from '../store.js'
 import { caseMoney, stoppableText } from './cases/money.js'
@@ -107,7 +108,7 @@ export function IncidentItem({ of: i }: { of: api.Incident }) {
 
 function nameOf(entity: string) {
   const { kind, id } = entityOf(entity)
-  return `${kindWord(kind)} ${short(id, kind === 'ip' ? 40 : 18)}`
+  return `${kindWord(kind)} ${(kind === 'order' && shopName(entity)) || short(id, kind === 'ip' ? 40 : 18)}`
 }
 
 /** Returns "at 15:00", with the date unless that is today's. */

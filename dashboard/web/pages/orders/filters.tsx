@@ -42,7 +42,7 @@ export function Search({ q }: { q: string }) {
       <SearchField
         inputRef={field}
         label="Search by order id or customer"
-        placeholder="Order id or customer, or part of one"
+        placeholder="Order number or customer id"
         maxLength={512}
         onSearch={wait}
       />

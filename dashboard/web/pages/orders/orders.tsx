@@ -1,10 +1,12 @@
 // The Orders page lists the orders that match the address, live.
+import type { ComponentChildren } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
 import type * as api from 'weir/api'
 import { query, useAsk, useLive } from '../../api.js'
 import * as f from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
+import { material } from '../../notes.js'
 import { Asked, EntityLink, Pill, Skeleton, State, sentenceOf } from '../../parts.js'
 import { to } from '../../router.js'
 import { facts } from '../../range.js'
@@ -15,6 +17,7 @@ import { caseMoney, moneyNote } from '../../ui/cases/money.js'
 import { OrderStatus, keyOf, totalOf, useOrders } from '../../ui/feed.js'
 import { AddToBoard } from '../../ui/metric/addtoboard.js'
 import { formatOf, whereParam } from '../../ui/metric/view.js'
+import { shopName } from '../../ui/known.js'
 import { nameOf } from '../../ui/names.js'
 import { NoOrders, hasOrders } from '../../ui/noorders.js'
 import { OUTCOMES, RISK, RiskBadge } from '../../ui/risk.js'
@@ -61,9 +64,6 @@ export function Orders() {
     <main class="main" id="main" tabIndex={-1}>
       <div class="head">
         <h1>Orders</h1>
-        <p>
-          {sortWord(chosen.sort)} first, {f.zoneWord()} time
-        </p>
         <span class="sp" />
         {list && list.total > 0 && !list.meta.partial && <Exports of={chosen} total={list.total} />}
         <AddToBoard of={pinOf(chosen)} />
@@ -135,29 +135,29 @@ function Summary({ of, list, isHeld }: { of: Selection; list: api.OrderList; isH
   const notes = [
     list.meta.partial &&
       'Some orders are missing, because they are still being indexed or can’t be read at the moment.',
-    ...(list.warnings ?? []).map(sentenceOf),
+    ...material(list.warnings).map(sentenceOf),
     sum && moneyNote(sum),
     byTotal && !!sum?.orders_left_out && 'These come last, sorted within each currency.',
-    shop.value.rates &&
-      sum &&
-      isMixed &&
-      `Totals are ${byTotal ? 'sorted and ' : ''}added up in ${sum.currency}, at the rate of each order’s day.`,
-    list.orders.some(o => o.archived) && 'Archived orders have no page: only their figures are kept.',
-    isOfParts && 'An order is listed once, even if several of its events or items count.',
-    sum && isOfParts && 'The sum is of whole orders, so it can differ from the figure.',
     openedAt() < kept &&
       !of.source &&
       list.from &&
       `Orders that weir last heard about before ${f.day(kept, true)} may have expired. Metrics still count them.`,
+  ]
+  const aboutSum = [
+    shop.value.rates &&
+      sum &&
+      isMixed &&
+      `Totals are ${byTotal ? 'sorted and ' : ''}added up in ${sum.currency}, at the rate of each order’s day.`,
+    isOfParts && 'The sum is of whole orders, so it can differ from the figure.',
   ]
   return (
     <div class="orders-says">
       <div class="row">
         <div>
           <h2>{describe(of, list, figure)}</h2>
-          {sum && list.total > 0 && (!sum.unknown || sum.unconverted) && (
-            <span class="orders-sum">
-              , <b class="b">{caseMoney(sum)}</b> in total
+          {sum && list.total > 0 && !figure && (!sum.unknown || sum.unconverted) && (
+            <span class="orders-sum" title={aboutSum.filter(Boolean).join(' ')}>
+              , worth <b class="b">{caseMoney(sum)}</b>
             </span>
           )}
         </div>
@@ -210,7 +210,7 @@ function Links({ title, page, ids }: { title: string; page: string; ids: string[
       <span class="muted">{title}</span>
       {ids.map(id => (
         <a class="link mono" href={to(page, id)}>
-          {id}
+          {shopName((page === 'orders' ? 'order:' : 'customer:') + id) || id}
         </a>
       ))}
     </nav>
@@ -225,12 +225,21 @@ interface TableProps {
 
 const CREATED = { name: 'created_at', word: 'Created' }
 
+/** These columns appear only if an order on the page has a value for them. */
+const DETAILS: [string, (o: api.ListedOrder) => ComponentChildren][] = [
+  ['Customer', o => o.customer_id && <EntityLink of={`customer:${o.customer_id}`} full={false} />],
+  ['Country', o => o.country && nameOf('country', o.country)],
+  ['Payment', o => o.method && nameOf('method', o.method)],
+  ['Last decline', o => o.decline_code && nameOf('decline_code', o.decline_code)],
+]
+
 function Table({ orders, ...sorting }: TableProps) {
   const minor = (title: string) => (
     <th scope="col" class="minor">
       {title}
     </th>
   )
+  const details = DETAILS.filter(([, cell]) => orders.some(cell))
   const hasStores = new Set(orders.map(o => o.store).filter(Boolean)).size > 1 // their numbers may be the same
   const created = (o: api.ListedOrder) => (o.created_at ? f.moment(Date.parse(o.created_at)) : '–')
   return (
@@ -243,7 +252,7 @@ function Table({ orders, ...sorting }: TableProps) {
             <th scope="col">State</th>
             {minor('Risk')}
             <Heading of={CREATED} class="minor" {...sorting} />
-            {['Customer', 'Country', 'Last method', 'Last decline'].map(minor)}
+            {details.map(([title]) => minor(title))}
             <Heading of={{ name: 'total', word: 'Total' }} class="r" {...sorting} />
           </tr>
         </thead>
@@ -275,10 +284,9 @@ function Table({ orders, ...sorting }: TableProps) {
                 <RiskBadge of={o.risk_status} /> {o.outcome === 'fraud' && <Pill of={OUTCOMES.fraud} />}
               </td>
               <td class="minor muted">{created(o)}</td>
-              <td class="minor">{o.customer_id && <EntityLink of={`customer:${o.customer_id}`} full={false} />}</td>
-              <td class="minor">{o.country && nameOf('country', o.country)}</td>
-              <td class="minor">{o.method && nameOf('method', o.method)}</td>
-              <td class="minor muted">{o.decline_code}</td>
+              {details.map(([, cell]) => (
+                <td class="minor">{cell(o)}</td>
+              ))}
               <td class="r b">{totalOf(o)}</td>
             </tr>
           ))}

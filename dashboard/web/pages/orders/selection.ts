@@ -77,7 +77,8 @@ function inAddress(): Selection {
 }
 
 /** The text fields of the facts that aren't labels of events. */
-const DERIVED = /^(customer(_type)?|main_category|risk_status|weekday|(first_order_)?month|order_id|number|type)$/
+const DERIVED =
+  /^(customer(_type)?|main_category|base_product|risk_status|weekday|(first_order_)?month|order_id|number|type)$/
 
 /**
  * Returns what to list, and the filters that don't apply. Those of other pages may need the facts, of which one table
@@ -118,7 +119,7 @@ export function select(change: Partial<Selection>, replace = false) {
   go(text ? `/orders?${text}` : '/orders', replace)
 }
 
-const labelWord = (label: string) => sentence(label.replace(/_id$/, ''))
+const labelWord = (label: string) => sentence(label.replace(/^base_(?=product$)|_id$/, ''))
 
 const all = new Intl.ListFormat('en')
 

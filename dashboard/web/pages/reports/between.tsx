@@ -7,8 +7,9 @@ import { Icon } from '../../icons.js'
 import { Asked, Panel } from '../../parts.js'
 import { shop } from '../../shop.js'
 import { catalogue } from '../../store.js'
+import { type Need, useHas } from '../../ui/has.js'
 import { AddToBoard } from '../../ui/metric/addtoboard.js'
-import { Behind } from '../../ui/notes.js'
+import { Behind, Warnings } from '../../ui/notes.js'
 import { BETWEEN } from './declarations.js'
 
 const WAITS = [
@@ -36,31 +37,21 @@ const WAITS = [
   },
 ].map(w => ({ ...w, where: w.name === 'unshipped' ? w.where : w.where + ',created:true,cancelled:false' }))
 
-const RECEIVED =
-  '/v1/facts/orders?' +
-  query({ value: ['dispatches=count(if dispatched:true)', 'deliveries=count(if delivered:true)'] })
-
 /** Counts orders of any date. That includes imported ones, which no rule sees. */
 export function Between({ where }: { where: string[] }) {
   const { rates: converts, base_currency: base } = shop.value
   const value = WAITS.flatMap(w => [`${w.name}=count(if ${w.where})`, `${w.name}_value=sum(total if ${w.where})`])
   const path = '/v1/facts/orders?' + query({ value, where, convert: converts })
   const answer = useLive(path)
-  const received = useLive(RECEIVED)
-  const { dispatches, deliveries } = received.data?.rows[0]?.values ?? {}
-  const has: Record<string, boolean> = {
-    payments: shop.value.payments,
-    shipments: dispatches || deliveries,
-    deliveries,
-  }
+  const { received, has } = useHas()
   const { rows = [], warnings = [] }: Partial<api.FactRows> = answer.data ?? {}
   const code = base || catalogue.value.overview.currency
   const exponent = f.exponentOf(code)
   const own = rows.find(row => converts || row.currency === code)?.values
-  const list = WAITS.map(w => {
+  const list = WAITS.filter(w => received.data && (w.needs as Need[]).every(has)).map(w => {
     const n = rows.reduce((sum, row) => sum + Number(row.values[w.name]), 0)
     const amount = own ? own[w.name + '_value'] : 0
-    return { ...w, n, amount, isPart: n > Number(own?.[w.name] ?? 0), missing: w.needs.find(need => !has[need]) }
+    return { ...w, n, amount, isPart: n > Number(own?.[w.name] ?? 0) }
   })
   const ordersOf = (stage: string) =>
     '/orders?' + query({ source: 'facts', table: 'orders', where: [...stage.split(','), ...where] })
@@ -72,16 +63,16 @@ export function Between({ where }: { where: string[] }) {
       { word: 'Orders', r: true },
       { word: `Value (${code}${converts ? '' : ' orders only'})`, r: true },
     ],
-    rows: list.filter(w => !w.missing).map(w => [w.word, w.n, w.amount && f.major(w.amount, exponent)]),
+    rows: list.map(w => [w.word, w.n, w.amount && f.major(w.amount, exponent)]),
   })
   return (
     <Panel
       id="p-between"
       title={BETWEEN.title}
-      what="orders of any date, late or not"
+      what="orders of any date"
       span={12}
       controls={<AddToBoard name={BETWEEN.title} of={{ ...BETWEEN, where }} />}
-      footer={warnings.join(' ')}
+      strip={<Warnings of={warnings} />}
       of={[{ ready: !!answer.data }]}
       table={table}
     >
@@ -91,19 +82,15 @@ export function Between({ where }: { where: string[] }) {
             <li key={w.name}>
               <Icon name={w.icon} />
               <span>{w.word}</span>
-              {w.missing ? (
-                <span class="sm muted">no {w.missing} received</span>
-              ) : (
-                <span class="col r">
-                  <b class="b">
-                    <Behind href={w.n > 0 && ordersOf(w.where)}>{f.number(w.n)}</Behind>
-                  </b>
-                  <span class="sm muted">
-                    {f.moneyText(w.amount, code, exponent)}
-                    {w.isPart && ` (${code} only)`}
-                  </span>
+              <span class="col r">
+                <b class="b">
+                  <Behind href={w.n > 0 && ordersOf(w.where)}>{f.number(w.n)}</Behind>
+                </b>
+                <span class="sm muted">
+                  {f.moneyText(w.amount, code, exponent)}
+                  {w.isPart && ` (${code} only)`}
                 </span>
-              )}
+              </span>
             </li>
           ))}
         </ul>

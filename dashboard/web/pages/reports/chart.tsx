@@ -1,5 +1,5 @@
 // The chart of a report's chosen tile.
-import { Fragment, h } from '../../html.js'
+import { h } from '../../html.js'
 import { go, to } from '../../router.js'
 import { AddToBoard } from '../../ui/metric/addtoboard.js'
 import { MetricChart } from '../../ui/metric/chart.js'
@@ -23,14 +23,6 @@ export function Chart({ scope, of, span, warnings, carry }: Props) {
   const view = viewOf(scope, of)
   const explore = (changes = {}) =>
     carry(to('explore', of.name), { range: view.range, compare: view.compare, ...changes })
-  const footer = (
-    <>
-      <span class="sp">{view.metric.description}</span>
-      <a class="link nw" href={explore()}>
-        Open in Explore
-      </a>
-    </>
-  )
   const why = useWhy(view, scope.catalogue, changes => go(explore(changes), false))
   return (
     <MetricChart
@@ -42,7 +34,7 @@ export function Chart({ scope, of, span, warnings, carry }: Props) {
       note={warnings}
       bare
       controls={<AddToBoard name={'Chart of ' + of.title} of={{ show: 'chart', ...pinOf(view) }} />}
-      footer={footer}
+      menu={[{ label: 'Open in Explore', icon: 'search', href: explore() }]}
       onPick={zoom}
       {...why}
     />

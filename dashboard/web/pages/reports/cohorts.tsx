@@ -2,9 +2,8 @@
 import * as f from '../../format.js'
 import { h } from '../../html.js'
 import { Asked, Panel } from '../../parts.js'
-import { prose } from '../../say.js'
 import { facts } from '../../range.js'
-import { Behind, unsaid } from '../../ui/notes.js'
+import { Behind, Warnings } from '../../ui/notes.js'
 import type { Filter, View } from '../../ui/metric/view.js'
 import { measureOf } from './measures.js'
 import { fileOf } from './split.js'
@@ -17,7 +16,7 @@ const BY = ['first_order_month', 'months_since_first_order']
 
 const labelOf = (t: number) => new Date(t + f.offset(t)).toISOString().slice(0, 7)
 
-export function Cohorts({ scope, said }: { scope: Scope; said: string[] }) {
+export function Cohorts({ scope }: { scope: Scope }) {
   // A filter on orders could match a customer's second order but not the first, which would give shares over 100%.
   const view: View = {
     ...scope.view,
@@ -51,11 +50,12 @@ export function Cohorts({ scope, said }: { scope: Scope; said: string[] }) {
     <Panel
       id="p-cohorts"
       title="Cohorts"
-      what="share of new customers who ordered again"
+      what={`share of ${scope.view.where.length ? 'all ' : ''}new customers who ordered again`}
       span={12}
       controls={<AddTable id="cohorts" title="Cohorts" />}
       of={[{ ready: !!loaded.data }]}
-      footer={prose([note, ...unsaid(warnings, said)].join(' '))}
+      strip={<Warnings of={warnings} />}
+      about={[note]}
       table={() => fileOf(view, BY, [customers], rows, warnings)}
     >
       <Asked of={loaded}>

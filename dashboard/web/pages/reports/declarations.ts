@@ -17,20 +17,25 @@ export interface Split {
   /** It shows how the first column has changed. */
   compared?: boolean
   span?: number
+  /** What its menu says about the figures. */
   note?: string
+  /** The report doesn't show it, but boards do. */
+  onlyOnBoards?: boolean
 }
 
 export interface Report {
   title: string
   /** The chart shows one of them. */
   tiles: string[]
+  /** A further tile, which appears only if the address asks for its chart. */
+  optional?: string
   /** A sum, line by line. The server's bridge to the money captured continues it. */
   statement?: [sign: string, name: string][]
   cohorts?: boolean
   /** The fields that it can be filtered by, besides those that all tables have. */
   fields?: string[]
   splits: Split[]
-  /** What to say if the shop doesn't send something. */
+  /** What to say if the report is empty, or shows other figures, because the shop doesn't send something. */
   without: Partial<Record<Need, string>>
 }
 
@@ -42,7 +47,8 @@ const PLACES = { Country: 'country', Region: 'region' }
 export const REPORTS: Record<string, Report> = {
   sales: {
     title: 'Sales',
-    tiles: ['total_sales', 'net_sales', 'orders', 'paid_orders', 'average_order_value'],
+    tiles: ['total_sales', 'orders', 'paid_orders', 'average_order_value'],
+    optional: 'net_sales',
     statement: [
       ['', 'gross_sales'],
       ['−', 'discounts'],
@@ -70,13 +76,13 @@ export const REPORTS: Record<string, Report> = {
   products: {
     title: 'Products',
     tiles: ['product_sales', 'units_sold', 'refund_rate'],
-    fields: ['product', 'product_id', 'category', 'seller_id'],
+    fields: ['base_product', 'product', 'product_id', 'category', 'seller_id'],
     splits: [
       {
         id: 'products',
         title: 'Best sellers',
         span: 12,
-        by: { Product: 'product,product_id', Category: 'category', Seller: 'seller_id' },
+        by: { Product: 'base_product', Variant: 'product,product_id', Category: 'category', Seller: 'seller_id' },
         many: true,
         compared: true,
         columns: ['product_sales', 'units_sold', 'product_refunds', 'product_refund_rate'],
@@ -86,7 +92,6 @@ export const REPORTS: Record<string, Report> = {
     without: {
       items: 'Your orders came without their items, so weir doesn’t know which products were sold.',
       payments: 'weir has received no payments, so this report includes unpaid orders.',
-      refunds: 'weir has received no refunds, so there are no refund rates.',
     },
   },
   customers: {
@@ -115,7 +120,6 @@ export const REPORTS: Record<string, Report> = {
     ],
     without: {
       customers: 'Your stored orders have no customer id or email, so weir can’t tell who came back.',
-      payments: 'weir has received no payments, so there is no lifetime value.',
     },
   },
   payments: {
@@ -125,10 +129,11 @@ export const REPORTS: Record<string, Report> = {
       {
         id: 'disputes',
         title: 'Disputes',
+        onlyOnBoards: true,
         span: 12,
         by: { 'Card brand': 'card_brand' },
         columns: ['dispute_rate', 'disputes_opened', 'payments_captured'],
-        note: 'Card networks judge each calendar month. The limits come from the setting shop.dispute_limits.',
+        note: 'Card networks judge each calendar month.',
       },
       {
         id: 'methods',
@@ -146,8 +151,6 @@ export const REPORTS: Record<string, Report> = {
     ],
     without: {
       payments: 'weir has received no captured payments. Connect your payment provider, or import its export.',
-      declines: 'weir has received no declined payments, so there is no recovery rate.',
-      disputes: 'weir has received no disputes, so there is no dispute rate.',
     },
   },
   delivery: {
@@ -157,7 +160,7 @@ export const REPORTS: Record<string, Report> = {
       {
         id: 'slowest',
         title: 'Slowest deliveries',
-        by: { 'Carrier and region': 'carrier,region', Carrier: 'carrier' },
+        by: { 'Carrier and region': 'carrier,region', Carrier: 'carrier', ...PLACES },
         columns: ['time_to_deliver', 'deliveries'],
       },
       {
@@ -182,7 +185,6 @@ export const REPORTS: Record<string, Report> = {
     without: {
       shipments: 'weir has received no shipments, so it can’t tell which orders are still waiting.',
       payments: 'weir has received no payments, so it can’t tell which orders are ready to ship.',
-      deliveries: 'weir has received no deliveries, so there are no delivery times.',
     },
   },
 }

@@ -12,7 +12,7 @@ import type { View } from '../../ui/metric/view.js'
 import { Warnings } from '../../ui/notes.js'
 import { REPORTS } from './declarations.js'
 import { available } from './measures.js'
-import { Statement, bridge, useTotals } from './totals.js'
+import { Statement, afterSales, useTotals } from './totals.js'
 import type { Scope } from './values.js'
 
 const Between = lazy(() => import('./between.js').then(m => m.Between))
@@ -21,8 +21,10 @@ const SplitTable = lazy(() => import('./split.js').then(m => m.SplitTable))
 
 function Sum({ scope }: { scope: Scope }) {
   const lines = REPORTS.sales.statement!
-  const [compared, plain] = [lines, bridge()].map(some => some.map(line => line[1]))
-  return <Statement scope={scope} lines={lines} totals={useTotals(scope, available(compared, scope.has), plain)} />
+  const compared = lines.map(line => line[1])
+  return (
+    <Statement scope={scope} lines={lines} totals={useTotals(scope, available(compared, scope.has), afterSales())} />
+  )
 }
 
 interface Props {
@@ -57,9 +59,9 @@ export function PinnedTable({ panel, view, catalogue, frame }: Props) {
           </Asked>
         </Panel>
       ) : split ? (
-        <SplitTable scope={scope} split={{ ...split, by }} said={[]} />
+        <SplitTable scope={scope} split={{ ...split, by }} />
       ) : name === 'cohorts' ? (
-        <Cohorts scope={scope} said={[]} />
+        <Cohorts scope={scope} />
       ) : name === 'between' ? (
         <Between where={whereParam(where)} />
       ) : (

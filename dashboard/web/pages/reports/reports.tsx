@@ -5,7 +5,6 @@ import { Asked, State } from '../../parts.js'
 import { facts } from '../../range.js'
 import { useBroken } from '../../recover.js'
 import { route, to } from '../../router.js'
-import { isAboutUnpaid } from '../../ui/figures.js'
 import { type Has, type Need, useHas } from '../../ui/has.js'
 import { lazy } from '../../ui/lazy.js'
 import { NoOrders } from '../../ui/noorders.js'
@@ -20,7 +19,7 @@ import { REPORTS } from './declarations.js'
 import type { Report } from './declarations.js'
 import { available } from './measures.js'
 import type { Measure } from './measures.js'
-import { Statement, Tile, UnpaidOrders, bridge, useTotals } from './totals.js'
+import { Statement, Tile, afterSales, useTotals } from './totals.js'
 import { viewOf } from './values.js'
 
 const Between = lazy(() => import('./between.js').then(m => m.Between))
@@ -97,12 +96,13 @@ function One({ report, catalogue, has }: { report: Report; catalogue: Catalogue;
   // For the usual refund rate, a category would be the order's rather than the item's.
   const hasCategory = view.where.some(one => fieldOf(one) === 'category')
   const names = report.tiles.map(name => (hasCategory && name === 'refund_rate' ? 'product_refund_rate' : name))
+  if (report.optional === route.value.params.get('figure')) names.push(report.optional)
   const tiles = available(names, has)
   const lines = has('payments') ? report.statement : undefined
   const totals = useTotals(
     scope,
     available([...new Set([...names, ...(lines ?? []).map(line => line[1])])], has),
-    lines ? bridge().map(line => line[1]) : [],
+    lines ? afterSales() : [],
   )
   const missing = Object.entries(report.without).flatMap(([need, text]) => (has(need as Need) ? [] : text))
   if (!tiles.length) return <Nothing title="No data for this report">{missing[0]}</Nothing>
@@ -111,7 +111,8 @@ function One({ report, catalogue, has }: { report: Report; catalogue: Catalogue;
   const current = charted.find(m => m.name === route.value.params.get('figure')) ?? charted[0]
   const hrefOf = (m: Measure) =>
     m.allTime ? carry(to('explore', m.name), { range: 'all', from: '', to: '' }) : addressWith({ figure: m.name })
-  const said = totals.data?.warnings.filter(text => !isAboutUnpaid(text)) ?? []
+  const hasStandIns = tiles.some(m => !names.includes(m.name))
+  const said = totals.data?.warnings ?? []
   return (
     <>
       <Controls
@@ -119,24 +120,23 @@ function One({ report, catalogue, has }: { report: Report; catalogue: Catalogue;
         period={periodOf(current ? viewOf(scope, current) : view, watermarkOf(catalogue, view))}
         catalogue={catalogue}
       />
-      <Warnings of={current ? missing : [...missing, ...said]} />
+      <Warnings of={[hasStandIns && report.without.payments, ...(current ? [] : said)]} />
       <Asked of={totals.error ? { ...totals, asOf: null } : { data: true }}>
         <div class="reports-tiles">
           {tiles.map(m => (
             <Tile key={m.name} scope={scope} of={m} totals={totals} href={hrefOf(m)} isCurrent={m === current} />
           ))}
         </div>
-        <UnpaidOrders scope={scope} totals={totals} />
       </Asked>
       <div class="grid">
         {current && <Chart scope={scope} of={current} span={lines ? 7 : 12} warnings={said} carry={carry} />}
         {lines && <Statement scope={scope} lines={lines} totals={totals} />}
         {report === REPORTS.delivery && <Between where={whereParam(view.where)} />}
-        {report.cohorts && <Cohorts scope={scope} said={said} />}
+        {report.cohorts && <Cohorts scope={scope} />}
         {report.splits
-          .filter(split => available([split.columns[0]], has).length)
+          .filter(split => !split.onlyOnBoards && available([split.columns[0]], has).length)
           .map(split => (
-            <SplitTable key={split.id} scope={scope} split={split} said={said} />
+            <SplitTable key={split.id} scope={scope} split={split} />
           ))}
       </div>
     </>

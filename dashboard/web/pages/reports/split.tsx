@@ -1,15 +1,16 @@
 // A report's table: several measures by a field that the user can choose.
 import { useEffect, useState } from 'preact/hooks'
+import { query, useLive } from '../../api.js'
 import * as f from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
 import { conditions } from '../../model.js'
 import { Asked, Panel, State } from '../../parts.js'
-import { facts } from '../../range.js'
 import { route, set } from '../../router.js'
 import { useStores } from '../../stores.js'
-import { prose } from '../../say.js'
-import { isAboutUnpaid } from '../../ui/figures.js'
+import { LIMIT } from '../../ui/disputes.js'
+import { lookUp } from '../../ui/known.js'
+import { AdminLink } from '../../ui/named.js'
 import { Change } from '../../ui/metric/change.js'
 import { addressWith } from '../../ui/metric/controls.js'
 import { MAX_ROWS } from '../../ui/metric/load.js'
@@ -17,7 +18,7 @@ import type { Get } from '../../ui/metric/load.js'
 import type { Period } from '../../ui/metric/period.js'
 import { judge } from '../../ui/metric/ranking.js'
 import { nameOf } from '../../ui/names.js'
-import { Behind, unsaid } from '../../ui/notes.js'
+import { Behind, Warnings } from '../../ui/notes.js'
 import {
   comparisonWord,
   fieldsOf,
@@ -37,28 +38,24 @@ import { AddTable, Value, currencyOf, loadFormulas, loadMeasure, ordersOf, useAn
 import type { Row, Scope, Span } from './values.js'
 
 const FIRST_ROWS = 10
-/** A dispute rate is near its limit from this share of it. */
-const NEAR = 0.75
 
-const BLANKS: Record<string, string> = { coupon: 'No coupon', card_brand: 'Unknown, or no card' }
+/** The fields that many shops never send, by table. */
+const OPTIONAL = { orders: ['region', 'country', 'channel', 'coupon', 'carrier'], items: ['category', 'seller_id'] }
 
-const wordOf = (field: string, value: string) => (value === '(none)' && BLANKS[field]) || nameOf(field, value)
+/** Beside a product's name, these need no more words. */
+const HEADINGS: Record<string, string> = { product_sales: 'Sales', product_refunds: 'Refunds' }
 
-const limitOf = (row: Row): number | undefined =>
-  new Map(Object.entries(facts.value?.dispute_limits ?? {})).get(row.labels.card_brand)
+const ENTITIES: Record<string, string> = { order_id: 'order:', customer: 'customer:' }
 
-const LIMIT: Column<Row> = {
-  name: 'limit',
-  word: 'Limit',
-  value: limitOf,
-  cell(row) {
-    const [limit, rate] = [limitOf(row), row.values.dispute_rate]
-    if (!limit || rate == null) return <span class="muted">{limit ? f.percentText(limit, 2) : 'Not set'}</span>
-    const used = rate / limit
-    const [tone, word] =
-      used >= 1 ? ['bad', used > 1 ? 'Over' : 'At'] : used >= NEAR ? ['warn', 'Near'] : ['good', 'Below']
-    return <span class={'pill ' + tone}>{`${word} ${f.percentText(limit, 2)}`}</span>
-  },
+/** Shows the country of an order or a customer, and its link into the shop's admin. */
+function Whose({ entity }: { entity: string }) {
+  const country = lookUp(entity)?.country
+  return (
+    <span class="reports-whose sm muted hide-s">
+      {country && nameOf('country', country)}
+      <AdminLink of={entity} class="link" />
+    </span>
+  )
 }
 
 /** Returns the column that shows how a measure has changed. */
@@ -66,9 +63,8 @@ const changeColumn = (view: View): Column<Row> => ({
   name: 'change',
   word: 'Change',
   minor: true,
-  value: ({ compared: c }) =>
-    c?.value == null || c.base == null ? null : (c.value - c.base) / (Math.abs(c.base) || 1e-9),
-  cell: ({ compared }) => compared && <Change view={view} row={judge(view, compared)} />,
+  value: ({ compared: c }) => (c?.value == null || !c.base ? null : (c.value - c.base) / Math.abs(c.base)),
+  cell: ({ compared }) => !!compared?.base && <Change view={view} row={judge(view, compared)} />,
 })
 
 /** Goes to the top, where the page's new figures and its filters are. The clicked row is about to be replaced. */
@@ -91,7 +87,7 @@ function columnsOf(
   const titleOf = (row: Row) =>
     by
       .filter(field => field !== 'product_id')
-      .map(field => wordOf(field, row.labels[field]))
+      .map(field => nameOf(field, row.labels[field]))
       .join(' · ')
   const size = (row: Row) => (first.unit === 'time' ? 0 : Math.max(0, row.values[first.name] ?? 0))
   const most = Math.max(...rows.map(size))
@@ -114,10 +110,10 @@ function columnsOf(
       </a>
     )
   }
-  const isCompared = rows.some(row => row.compared?.base != null)
+  const isCompared = rows.some(row => row.compared?.base)
   const [lead, ...others] = measures.map((m, i): Column<Row> => ({
     name: m.name,
-    word: m.title,
+    word: HEADINGS[m.name] ?? m.title,
     minor: i > 0 && i < measures.length - 1,
     value: row => row.values[m.name],
     cell: row => (
@@ -127,7 +123,13 @@ function columnsOf(
     ),
   }))
   return [
-    { name: by[0], word, text: true, value: titleOf, cell: name },
+    {
+      name: by[0],
+      word,
+      text: true,
+      value: titleOf,
+      cell: row => [name(row), by[0] in ENTITIES && <Whose entity={ENTITIES[by[0]] + row.labels[by[0]]} />],
+    },
     lead,
     ...(isCompared ? [changeColumn(viewOf(scope, first))] : []),
     ...others,
@@ -144,6 +146,7 @@ export function fileOf(view: View, by: string[], measures: Measure[], rows: Row[
     word: word + (units[m.unit] ?? ''),
     r: true,
     time: m.unit === 'time',
+    decimals: m.unit === 'money' ? exponent : undefined,
   })
   const compared = rows.some(row => row.compared?.base != null) ? [measures[0]] : []
   return {
@@ -195,10 +198,25 @@ async function loadRows(get: Get, scope: Scope, measures: Measure[], period: Per
   return { rows: [...rows.values()], warnings, isCut: !!first?.isCut }
 }
 
-/** `said` has the warnings that the page already shows. */
-export function SplitTable({ scope, split, said }: { scope: Scope; split: Split; said: string[] }) {
+type Props = { scope: Scope; split: Split }
+
+/** Offers only the fields that the shop sends, and draws nothing if there are none. */
+export function SplitTable({ scope, split }: Props) {
+  const all = Object.entries(split.by)
   const hasStores = useStores('Store' in split.by).length > 0
-  const choices = Object.entries(split.by).filter(([, fields]) => fields !== 'store' || hasStores)
+  const table = split.id === 'products' ? 'items' : 'orders'
+  const value = OPTIONAL[table].map(field => `${field}=count(${field})`)
+  const sent = useLive(all.length > 1 ? `/v1/facts/${table}?` + query({ value }) : null, {
+    interval: 5000,
+    minor: true,
+  })
+  if (all.length > 1 && !sent.data && !sent.error) return <span hidden aria-busy="true" />
+  const isSent = (field: string) => (field === 'store' ? hasStores : sent.data?.rows[0]?.values[field] !== 0)
+  const choices = all.filter(([, fields]) => all.length === 1 || fields.split(',').every(isSent))
+  return choices.length ? <Chosen scope={scope} split={split} choices={choices} /> : null
+}
+
+function Chosen({ scope, split, choices }: Props & { choices: [word: string, fields: string][] }) {
   const [word, fields] = choices.find(([, fields]) => fields === route.value.params.get(split.id)) ?? choices[0]
   const by = fields.split(',')
   const measures = available(split.columns, scope.has)
@@ -245,7 +263,8 @@ export function SplitTable({ scope, split, said }: { scope: Scope; split: Split;
       span={split.span ?? 6}
       controls={[choice, <AddTable id={split.id} title={split.title} where={scope.view.where} by={by} />]}
       of={[{ ready: !!data }]}
-      footer={prose([split.note, ...unsaid(warnings, said).filter(w => !isAboutUnpaid(w))].join(' ').trim())}
+      strip={<Warnings of={warnings} />}
+      about={[split.note]}
       table={() => fileOf(view, by, measures, sorted(rows, columns, sort), warnings)}
     >
       <Asked of={loaded}>

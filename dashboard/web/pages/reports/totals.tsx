@@ -3,29 +3,32 @@ import * as f from '../../format.js'
 import { h } from '../../html.js'
 import { AsOf, Asked, Panel } from '../../parts.js'
 import { facts, figureOf } from '../../range.js'
-import { Unpaid } from '../../ui/caveats.js'
+import { plural } from '../../say.js'
+import { shop } from '../../shop.js'
 import { AddToBoard } from '../../ui/metric/addtoboard.js'
-import { Change } from '../../ui/metric/change.js'
-import { type Get, useLoaded } from '../../ui/metric/load.js'
+import { Change, Versus } from '../../ui/metric/change.js'
+import { type Get, onlyCurrency, useLoaded } from '../../ui/metric/load.js'
 import type { Period } from '../../ui/metric/period.js'
-import { comparisonWord, fieldOf, pinOf } from '../../ui/metric/view.js'
+import { comparisonWord, pinOf } from '../../ui/metric/view.js'
 import { judge } from '../../ui/metric/ranking.js'
 import type { Figure } from '../../ui/metric/ranking.js'
 import type { Report } from './declarations.js'
 import { available, measureOf } from './measures.js'
 import type { Measure } from './measures.js'
-import { AddTable, Value, currencyOf, loadMeasure, ordersOf, viewOf, write } from './values.js'
+import { AddTable, Value, currencyOf, loadMeasure, ordersOf, viewOf } from './values.js'
 import type { Scope } from './values.js'
 
 type Lines = NonNullable<Report['statement']>
 
 /** Returns the lines that lead on from Sales to the money captured. */
-export const bridge = (): Lines => facts.value!.bridge.slice(1).map(line => [line.sign.replace('-', '−'), line.figure])
+const bridge = (): Lines => facts.value!.bridge.slice(1).map(line => [line.sign.replace('-', '−'), line.figure])
+
+/** Returns the figures that a statement has below Sales. */
+export const afterSales = () => [...bridge().map(line => line[1]), 'unpaid_orders', 'unpaid_value']
 
 /** Loads the measures with their comparison, and `plain` ones without. */
 export function useTotals(scope: Scope, compared: Measure[], plain: string[]) {
-  const isOfItems = scope.view.where.some(one => /^(product|category|seller_id)/.test(fieldOf(one)))
-  const others = [...plain, ...(isOfItems ? [] : ['unpaid_orders', 'unpaid_value'])].filter(figureOf).map(measureOf)
+  const others = plain.filter(figureOf).map(measureOf)
   const uncompared = { ...scope, view: { ...scope.view, compare: 'none' } }
   const all = [...compared, ...others]
   const load = async (get: Get, _: unknown, period: Period) => {
@@ -53,6 +56,7 @@ export function Tile(props: { scope: Scope; of: Measure; totals: Totals; href: s
   const { scope, of, href, isCurrent } = props
   const { data } = props.totals
   const figure = data?.figures[of.name]
+  const view = viewOf(scope, of)
   return (
     <div class="panel tile" aria-busy={!data}>
       <AsOf of={[props.totals]} />
@@ -61,75 +65,87 @@ export function Tile(props: { scope: Scope; of: Measure; totals: Totals; href: s
           {of.title}
         </a>
       </div>
-      <AddToBoard
-        name={of.title}
-        of={{ show: 'number', ...pinOf(viewOf(scope, of)), range: of.allTime ? 'all' : undefined }}
-      />
+      <AddToBoard name={of.title} of={{ show: 'number', ...pinOf(view), range: of.allTime ? 'all' : undefined }} />
       <div class="v">
         {figure ? <Value view={scope.view} of={of} {...figure} span={data.period} /> : <div class="sk w" />}
       </div>
       <div class="d sm">
-        {figure && <Compared scope={scope} of={of} figure={figure} />}
-        {of.allTime && <span class="muted">orders of any date</span>}
-        {figure?.base != null && (
-          <span class="muted">
-            from <Value view={scope.view} of={of} value={figure.base} span={data!.earlier} />
-          </span>
+        {figure && (
+          <Versus
+            view={view}
+            row={judge(view, figure)}
+            href={!!figure.base && ordersOf(scope.view, of, data.earlier)}
+          />
         )}
+        {of.allTime && <span class="muted">orders of any date</span>}
       </div>
     </div>
   )
 }
 
-export function UnpaidOrders({ scope: { view }, totals: { data } }: { scope: Scope; totals: Totals }) {
-  if (!data) return null
-  const { unpaid_orders: orders, unpaid_value: amount } = data.figures
-  const value = amount?.value ? write(view, measureOf('unpaid_value'), amount.value) : ''
-  return <Unpaid orders={orders?.value} value={value} href={ordersOf(view, measureOf('unpaid_orders'), data.period)} />
-}
+/** In minor units. */
+const MAX_ROUNDING = 50
 
 const OPERATIONS: Record<string, string> = { '+': 'plus', '−': 'minus', '=': 'equals' }
 
 /** Returns a statement in the form that Panel saves as CSV. */
-function fileOf({ view }: Scope, lines: Lines, { figures, earlier, warnings }: NonNullable<Totals['data']>) {
+function fileOf({ view }: Scope, lines: Lines, { figures, period, earlier, warnings }: NonNullable<Totals['data']>) {
   const { currency, exponent } = currencyOf(view)
   const major = (minor?: number | null) => (minor == null ? null : f.major(minor, exponent))
-  const columns = ['Amount', ...(earlier ? [comparisonWord(view)] : [])]
+  const dateOf = (t: number) => new Date(t + f.offset(t)).toISOString().slice(0, 10)
+  const until = Math.min(period.to, Date.now())
+  const amounts = ['Amount', ...(earlier ? [comparisonWord(view)] : [])].map(word => ({
+    word: `${word} (${currency})`,
+    r: true,
+    decimals: exponent,
+  }))
+  const times = ['From', 'To', ...(earlier ? ['Compared from', 'Compared to'] : [])].map(word => ({ word, time: true }))
   return {
-    name: 'sales-statement',
+    name: `sales-statement-${dateOf(period.from)}-to-${dateOf(until - 1)}`,
+    dated: true,
     warnings,
-    head: ['Operation', 'Figure', ...columns.map(word => ({ word: `${word} (${currency})`, r: true }))],
+    head: ['Operation', 'Figure', ...amounts, ...times],
     rows: lines.map(([sign, name]) => [
       OPERATIONS[sign],
       measureOf(name).title,
-      ...[figures[name]?.value, figures[name]?.base].slice(0, columns.length).map(major),
+      ...[figures[name]?.value, figures[name]?.base].slice(0, amounts.length).map(major),
+      ...[period.from, until, earlier?.from, earlier?.to].slice(0, times.length),
     ]),
   }
 }
 
+/** Reports whether the bridge's remainder is only what converting each of its lines has rounded away. */
+const isRounding = ({ view }: Scope, name: string, minor: number) =>
+  name === 'uncaptured_sales' && shop.value.rates && !onlyCurrency(view) && Math.abs(minor) < MAX_ROUNDING
+
 export function Statement({ scope, lines, totals }: { scope: Scope; lines: Lines; totals: Totals }) {
   const { data } = totals
   const isSplit = available(['taxes', 'shipping', 'discounts'], scope.has).length === 3
-  const footer = isSplit
-    ? 'A sale counts on the day of its first payment, and a return on the day of the refund.'
-    : 'Tax, shipping and discounts that your shop doesn’t report are part of gross and net sales.'
+  const about = [
+    'A sale counts on the day of its first payment, and a return on the day of the refund.',
+    !isSplit && 'Tax, shipping and discounts that your shop doesn’t report are part of gross and net sales.',
+  ]
   const rest = bridge().filter(([sign, name]) => sign === '=' || data?.figures[name]?.value)
-  const title = rest.length ? 'From gross sales to money captured' : 'From gross sales to sales'
+  const shown = [...lines, ...rest].filter(
+    ([, name]) => data?.figures[name] && !isRounding(scope, name, data.figures[name].value ?? 0),
+  )
+  const { unpaid_orders: unpaid, unpaid_value: owed } = data?.figures ?? {}
+  const title = 'Sales statement'
   return (
     <Panel
       id="p-statement"
       span={5}
       title={title}
       controls={<AddTable id="statement" title={title} where={scope.view.where} />}
-      footer={footer}
+      about={about}
       of={[{ ready: !!data }]}
       table={() => fileOf(scope, [...lines, ...rest], data!)}
     >
       <Asked of={totals}>
         <table class="tbl flush reports-statement">
           <tbody>
-            {[...lines, ...rest].map(([sign, name]) => {
-              const [of, figure] = [measureOf(name), data?.figures[name]]
+            {shown.map(([sign, name]) => {
+              const [of, figure] = [measureOf(name), data!.figures[name]!]
               return (
                 <tr key={name} class={sign === '=' ? 'b' : ''}>
                   <th scope="row" title={figureOf(name)?.description}>
@@ -137,20 +153,25 @@ export function Statement({ scope, lines, totals }: { scope: Scope; lines: Lines
                     {of.title}
                   </th>
                   <td class="r">
-                    {figure ? (
-                      <Value view={scope.view} of={of} {...figure} span={data!.period} />
-                    ) : (
-                      <span class="muted sm">none reported</span>
-                    )}
+                    <Value view={scope.view} of={of} {...figure} span={data!.period} isExact />
                   </td>
                   {data?.earlier && (
                     <td class="r muted">
-                      {figure && sign !== '=' && <Compared scope={scope} of={of} figure={figure} />}
+                      {!!figure.base && sign !== '=' && <Compared scope={scope} of={of} figure={figure} />}
                     </td>
                   )}
                 </tr>
               )
             })}
+            {!!unpaid?.value && owed && (
+              <tr class="muted reports-unpaid">
+                <th scope="row">{plural(unpaid.value, 'order')} awaiting payment</th>
+                <td class="r">
+                  <Value view={scope.view} of={measureOf('unpaid_value')} {...owed} span={data!.period} isExact />
+                </td>
+                {data?.earlier && <td />}
+              </tr>
+            )}
           </tbody>
         </table>
       </Asked>

@@ -81,8 +81,10 @@ export function currencyOf(view: View) {
 }
 
 /** Formats a value. Dispute rates get two decimals, because their limits are around 1%. */
-export function write(view: View, { name, unit }: Measure, value: number | null) {
-  if (value != null && unit === 'time') return f.stamp(value, 0)
+export function write(view: View, { name, unit }: Measure, value: number | null, isExact = false) {
+  if (value != null && unit === 'time') return f.stamp(value, 60e3)
+  if (value != null && unit === 'money')
+    return (isExact ? f.exact : f.figureMoney)({ amount: BigInt(Math.round(value)).toString(), ...currencyOf(view) })
   if (value != null && name === 'dispute_rate') return f.percentText(value, 2)
   return formatOf({ unit }, currencyOf(view))(value)
 }
@@ -102,16 +104,18 @@ interface ValueProps {
   of: Measure
   value: number | null
   isUnpaid?: boolean
+  /** Large amounts keep their cents. */
+  isExact?: boolean
   span: Span | null
   slice?: Filter[]
 }
 
-export function Value({ view, of, value, isUnpaid, span, slice }: ValueProps) {
+export function Value({ view, of, value, isUnpaid, isExact, span, slice }: ValueProps) {
   // What isn't captured is the bridge's remainder, which no list of orders adds up to.
   const hasOrders = of.unit === 'ratio' ? value != null : !!value && of.name !== 'uncaptured_sales'
   return (
     <Behind href={hasOrders && ordersOf(view, of, span, slice)}>
-      {isUnpaid ? NONE_KNOWN : write(view, of, value)}
+      {isUnpaid ? NONE_KNOWN : write(view, of, value, isExact)}
     </Behind>
   )
 }

@@ -6,6 +6,7 @@ import { withRange } from '../../range.js'
 import { to } from '../../router.js'
 import { STATUS, entityOf, entityPath, kindIcon, kindWord, plural, sentence } from '../../say.js'
 import { ORDER_STATUS } from '../feed.js'
+import { shopName } from '../known.js'
 import { draftOf, hasRole, keepDraft } from '../../session.js'
 
 export interface Item {
@@ -46,13 +47,15 @@ function detailOf(r: api.SearchResult) {
   if (r.kind !== 'order')
     return r.title ?? join(r.orders && plural(r.orders, 'order'), r.alerts && plural(r.alerts, 'match', 'matches'))
   const id = r.number && r.number !== r.id && `(${r.id})` // two stores may have the same number
-  return [r.total && exact(r.total), r.entity && `by ${entityOf(r.entity).id}`, id].filter(Boolean).join(' ')
+  return [r.total && exact(r.total), r.entity && `by ${shopName(r.entity) || entityOf(r.entity).id}`, id]
+    .filter(Boolean)
+    .join(' ')
 }
 
 export const itemOf = (r: api.SearchResult): Item => ({
   group: groupOf(r.kind),
   icon: ICONS[r.kind] ?? kindIcon(r.kind),
-  name: r.number || r.id,
+  name: r.number || (r.kind === 'customer' && r.by_email && shopName('customer:' + r.id)) || r.id,
   detail: detailOf(r),
   aside: join(r.by_email && 'has this email', r.case && 'in a case', statusOf(r), r.kind === 'order' && timeOf(r)),
   href: hrefOf(r),

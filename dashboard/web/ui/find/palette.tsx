@@ -8,6 +8,7 @@ import { Icon, Severity } from '../../icons.js'
 import { sentenceOf } from '../../parts.js'
 import { go, to } from '../../router.js'
 import { entityOf, kindWord, plural } from '../../say.js'
+import { shopName } from '../known.js'
 import { PROMPT, type FindProps } from './props.js'
 import {
   actionsFor,
@@ -223,7 +224,7 @@ export function Palette({ commands, early, close }: Props) {
           <span class="kbd">↵</span> open
         </span>
         <span class="sp hide-s" />
-        <span>Type a name, an amount, the start of an id, or an email address</span>
+        <span>Type an order number, a product, an amount, or a buyer’s email address</span>
       </div>
     </>
   )
@@ -255,14 +256,14 @@ function Outcome(props: Pick<Reply, 'answer' | 'error'> & { commands: number; na
   return notes.length ? <p class="find-note">{notes.join(' ')}</p> : <p class="sr">{plural(found, 'result')}</p>
 }
 
-/** Shows what the search knows of a result. It makes no request, which the audit log would record as a view. */
+/** Shows what the search knows of a result. It doesn't load it, which the audit log would record as a view. */
 function Preview({ of: r, onCase }: { of?: api.SearchResult; onCase: (id: string) => void }) {
   if (!r) return <div class="find-preview" />
   const about = r.entity ? entityOf(r.entity) : null
   const facts = [
     ['Status', statusOf(r)],
     ['Total', r.total && exact(r.total)],
-    [about && kindWord(about.kind), about?.id],
+    [about && kindWord(about.kind), about && (shopName(r.entity!) || about.id)],
     ['Orders', r.orders != null && number(r.orders)],
     ['Rule matches', r.alerts != null && number(r.alerts)],
     [r.kind === 'order' ? 'Created' : r.title ? 'Started' : 'Last order', timeOf(r)],
