@@ -241,7 +241,7 @@ function Table({ orders, ...sorting }: TableProps) {
   )
   const details = DETAILS.filter(([, cell]) => orders.some(cell))
   const hasStores = new Set(orders.map(o => o.store).filter(Boolean)).size > 1 // their numbers may be the same
-  const created = (o: api.ListedOrder) => (o.created_at ? f.moment(Date.parse(o.created_at)) : '–')
+  const created = (o: api.ListedOrder) => (o.created_at ? f.stamp(Date.parse(o.created_at), 60e3) : '–')
   return (
     <div class="scroll order-table">
       <table class="tbl">

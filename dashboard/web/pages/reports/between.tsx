@@ -8,9 +8,9 @@ import { Asked, Panel } from '../../parts.js'
 import { shop } from '../../shop.js'
 import { catalogue } from '../../store.js'
 import { type Need, useHas } from '../../ui/has.js'
-import { AddToBoard } from '../../ui/metric/addtoboard.js'
 import { Behind, Warnings } from '../../ui/notes.js'
 import { BETWEEN } from './declarations.js'
+import { usePin } from './values.js'
 
 const WAITS = [
   { name: 'unpaid', word: 'Not paid', icon: 'card', where: 'paid:false,dispatched:false', needs: ['payments'] },
@@ -55,6 +55,7 @@ export function Between({ where }: { where: string[] }) {
   })
   const ordersOf = (stage: string) =>
     '/orders?' + query({ source: 'facts', table: 'orders', where: [...stage.split(','), ...where] })
+  const pin = usePin({ ...BETWEEN, where })
   const table = () => ({
     name: 'between-stages',
     warnings,
@@ -71,7 +72,7 @@ export function Between({ where }: { where: string[] }) {
       title={BETWEEN.title}
       what="orders of any date"
       span={12}
-      controls={<AddToBoard name={BETWEEN.title} of={{ ...BETWEEN, where }} />}
+      {...pin}
       strip={<Warnings of={warnings} />}
       of={[{ ready: !!answer.data }]}
       table={table}

@@ -1,13 +1,12 @@
 // The chart of a report's chosen tile.
 import { h } from '../../html.js'
 import { go, to } from '../../router.js'
-import { AddToBoard } from '../../ui/metric/addtoboard.js'
 import { MetricChart } from '../../ui/metric/chart.js'
 import { zoom } from '../../ui/metric/controls.js'
 import { useWhy } from '../../ui/metric/explain.js'
 import { pinOf } from '../../ui/metric/view.js'
 import type { Measure } from './measures.js'
-import { viewOf } from './values.js'
+import { usePin, viewOf } from './values.js'
 import type { Scope } from './values.js'
 
 interface Props {
@@ -23,6 +22,7 @@ export function Chart({ scope, of, span, warnings, carry }: Props) {
   const view = viewOf(scope, of)
   const explore = (changes = {}) =>
     carry(to('explore', of.name), { range: view.range, compare: view.compare, ...changes })
+  const pin = usePin({ show: 'chart', ...pinOf(view) })
   const why = useWhy(view, scope.catalogue, changes => go(explore(changes), false))
   return (
     <MetricChart
@@ -33,8 +33,8 @@ export function Chart({ scope, of, span, warnings, carry }: Props) {
       span={span}
       note={warnings}
       bare
-      controls={<AddToBoard name={'Chart of ' + of.title} of={{ show: 'chart', ...pinOf(view) }} />}
-      menu={[{ label: 'Open in Explore', icon: 'search', href: explore() }]}
+      controls={pin.controls}
+      menu={[{ label: 'Open in Explore', icon: 'search', href: explore() }, ...pin.menu]}
       onPick={zoom}
       {...why}
     />

@@ -7,7 +7,7 @@ import { Behind, Warnings } from '../../ui/notes.js'
 import type { Filter, View } from '../../ui/metric/view.js'
 import { measureOf } from './measures.js'
 import { fileOf } from './split.js'
-import { AddTable, Value, loadFormulas, ordersOf, useAnswers } from './values.js'
+import { Value, loadFormulas, ordersOf, useAnswers, useTablePin } from './values.js'
 import type { Scope } from './values.js'
 
 const MONTHS = 12
@@ -45,6 +45,7 @@ export function Cohorts({ scope }: { scope: Scope }) {
     [BY[0], labelOf(start)],
     [BY[1], String(n)],
   ]
+  const pin = useTablePin('cohorts', 'Cohorts')
   const note = 'The range and the filters don’t apply here. The last month of each row may be incomplete.'
   return (
     <Panel
@@ -52,7 +53,7 @@ export function Cohorts({ scope }: { scope: Scope }) {
       title="Cohorts"
       what={`share of ${scope.view.where.length ? 'all ' : ''}new customers who ordered again`}
       span={12}
-      controls={<AddTable id="cohorts" title="Cohorts" />}
+      {...pin}
       of={[{ ready: !!loaded.data }]}
       strip={<Warnings of={warnings} />}
       about={[note]}

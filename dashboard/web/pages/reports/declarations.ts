@@ -174,7 +174,7 @@ export const REPORTS: Record<string, Report> = {
         id: 'waiting',
         title: 'Waiting longest',
         span: 12,
-        by: { Order: 'order_id' },
+        by: { Order: 'order_id,number' },
         many: true,
         columns: ['unshipped_since', 'unshipped_value'],
         ascending: true,

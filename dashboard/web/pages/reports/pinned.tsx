@@ -9,7 +9,6 @@ import { combine, filtersOf } from '../../ui/metric/pin.js'
 import type { Pin } from '../../ui/metric/pin.js'
 import { fieldsOf, whereParam } from '../../ui/metric/view.js'
 import type { View } from '../../ui/metric/view.js'
-import { Warnings } from '../../ui/notes.js'
 import { REPORTS } from './declarations.js'
 import { available } from './measures.js'
 import { Statement, afterSales, useTotals } from './totals.js'
@@ -51,7 +50,7 @@ export function PinnedTable({ panel, view, catalogue, frame }: Props) {
   const choices = Object.entries(split?.by ?? {})
   const by = Object.fromEntries([choices.find(([, fields]) => fields === panel.by?.join()) ?? choices[0] ?? []])
   return (
-    <Placement.Provider value={{ ...frame, controls: null, strip: <Warnings of={[note]} /> }}>
+    <Placement.Provider value={{ menu: [], ...frame, controls: null, ...(note && { footer: note }) }}>
       {!isKnown ? (
         <Panel id="" title="">
           <Asked of={facts.value?.last_order ? received : { data: true }}>

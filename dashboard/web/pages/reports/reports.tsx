@@ -131,13 +131,13 @@ function One({ report, catalogue, has }: { report: Report; catalogue: Catalogue;
       <div class="grid">
         {current && <Chart scope={scope} of={current} span={lines ? 7 : 12} warnings={said} carry={carry} />}
         {lines && <Statement scope={scope} lines={lines} totals={totals} />}
-        {report === REPORTS.delivery && <Between where={whereParam(view.where)} />}
-        {report.cohorts && <Cohorts scope={scope} />}
         {report.splits
           .filter(split => !split.onlyOnBoards && available([split.columns[0]], has).length)
           .map(split => (
             <SplitTable key={split.id} scope={scope} split={split} />
           ))}
+        {report === REPORTS.delivery && <Between where={whereParam(view.where)} />}
+        {report.cohorts && <Cohorts scope={scope} />}
       </div>
     </>
   )

@@ -34,7 +34,7 @@ import type { Column } from '../../ui/sortable.js'
 import type { Split } from './declarations.js'
 import { FORMULAS, available } from './measures.js'
 import type { Measure } from './measures.js'
-import { AddTable, Value, currencyOf, loadFormulas, loadMeasure, ordersOf, useAnswers, viewOf } from './values.js'
+import { Value, currencyOf, loadFormulas, loadMeasure, ordersOf, useAnswers, useTablePin, viewOf } from './values.js'
 import type { Row, Scope, Span } from './values.js'
 
 const FIRST_ROWS = 10
@@ -82,11 +82,11 @@ function columnsOf(
   span: Span,
 ): Column<Row>[] {
   const [{ view }, [first]] = [scope, measures]
-  const slice = (row: Row) => by.map((field): Filter => [field, row.labels[field]])
-  // The id only keeps products of the same name apart.
+  const slice = (row: Row) => by.filter(field => field !== 'number').map((field): Filter => [field, row.labels[field]])
+  // The id only keeps products of the same name apart, and the number is for the file.
   const titleOf = (row: Row) =>
     by
-      .filter(field => field !== 'product_id')
+      .filter(field => field !== 'product_id' && field !== 'number')
       .map(field => nameOf(field, row.labels[field]))
       .join(' · ')
   const size = (row: Row) => (first.unit === 'time' ? 0 : Math.max(0, row.values[first.name] ?? 0))
@@ -110,6 +110,7 @@ function columnsOf(
       </a>
     )
   }
+  const largest = measures.map(m => Math.max(...rows.map(row => Math.abs(row.values[m.name] ?? 0))))
   const isCompared = rows.some(row => row.compared?.base)
   const [lead, ...others] = measures.map((m, i): Column<Row> => ({
     name: m.name,
@@ -118,7 +119,7 @@ function columnsOf(
     value: row => row.values[m.name],
     cell: row => (
       <span class={i ? '' : 'b'}>
-        <Value view={view} of={m} value={row.values[m.name]} span={span} slice={slice(row)} />
+        <Value view={view} of={m} value={row.values[m.name]} span={span} slice={slice(row)} largest={largest[i]} />
       </span>
     ),
   }))
@@ -247,6 +248,7 @@ function Chosen({ scope, split, choices }: Props & { choices: [word: string, fie
   const rows = data?.rows.filter(row => measures.some(m => row.values[m.name])) ?? []
   const columns = data ? columnsOf(own, word, by, measures, rows, data.period) : []
   const warnings = data?.warnings ?? []
+  const pin = useTablePin(split.id, split.title, scope.view.where, by)
   const choice = choices.length > 1 && (
     <div class="seg s" role="group" aria-label={split.title + ', by'}>
       {choices.map(([word, value]) => (
@@ -261,7 +263,8 @@ function Chosen({ scope, split, choices }: Props & { choices: [word: string, fie
       id={'p-' + split.id}
       title={split.title}
       span={split.span ?? 6}
-      controls={[choice, <AddTable id={split.id} title={split.title} where={scope.view.where} by={by} />]}
+      menu={pin.menu}
+      controls={[choice, pin.controls]}
       of={[{ ready: !!data }]}
       strip={<Warnings of={warnings} />}
       about={[split.note]}

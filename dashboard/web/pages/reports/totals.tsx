@@ -15,7 +15,7 @@ import type { Figure } from '../../ui/metric/ranking.js'
 import type { Report } from './declarations.js'
 import { available, measureOf } from './measures.js'
 import type { Measure } from './measures.js'
-import { AddTable, Value, currencyOf, loadMeasure, ordersOf, viewOf } from './values.js'
+import { Value, currencyOf, loadMeasure, ordersOf, useTablePin, viewOf } from './values.js'
 import type { Scope } from './values.js'
 
 type Lines = NonNullable<Report['statement']>
@@ -131,12 +131,13 @@ export function Statement({ scope, lines, totals }: { scope: Scope; lines: Lines
   )
   const { unpaid_orders: unpaid, unpaid_value: owed } = data?.figures ?? {}
   const title = 'Sales statement'
+  const pin = useTablePin('statement', title, scope.view.where)
   return (
     <Panel
       id="p-statement"
       span={5}
       title={title}
-      controls={<AddTable id="statement" title={title} where={scope.view.where} />}
+      {...pin}
       about={about}
       of={[{ ready: !!data }]}
       table={() => fileOf(scope, [...lines, ...rest], data!)}
@@ -153,7 +154,7 @@ export function Statement({ scope, lines, totals }: { scope: Scope; lines: Lines
                     {of.title}
                   </th>
                   <td class="r">
-                    <Value view={scope.view} of={of} {...figure} span={data!.period} isExact />
+                    <Value view={scope.view} of={of} {...figure} span={data!.period} largest={0} />
                   </td>
                   {data?.earlier && (
                     <td class="r muted">
@@ -167,7 +168,7 @@ export function Statement({ scope, lines, totals }: { scope: Scope; lines: Lines
               <tr class="muted reports-unpaid">
                 <th scope="row">{plural(unpaid.value, 'order')} awaiting payment</th>
                 <td class="r">
-                  <Value view={scope.view} of={measureOf('unpaid_value')} {...owed} span={data!.period} isExact />
+                  <Value view={scope.view} of={measureOf('unpaid_value')} {...owed} span={data!.period} largest={0} />
                 </td>
                 {data?.earlier && <td />}
               </tr>

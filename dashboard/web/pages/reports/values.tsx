@@ -1,14 +1,18 @@
 // Asks for measures, and shows their values as links to the orders behind them.
+import { createPortal } from 'preact'
+import { useState } from 'preact/hooks'
 import type * as api from 'weir/api'
 import { query } from '../../api.js'
 import * as f from '../../format.js'
 import { h } from '../../html.js'
 import { ordersLink } from '../../links.js'
+import { hasRole } from '../../session.js'
 import { shop } from '../../shop.js'
 import { NONE_KNOWN } from '../../ui/figures.js'
 import type { Has } from '../../ui/has.js'
 import { Behind } from '../../ui/notes.js'
-import { AddToBoard } from '../../ui/metric/addtoboard.js'
+import { PanelDialog } from '../../ui/metric/addtoboard.js'
+import type { Pin } from '../../ui/metric/pin.js'
 import { loadFigures, onlyCurrency, pageParams, sliding, timeParam, useLoaded } from '../../ui/metric/load.js'
 import type { Catalogue, Get } from '../../ui/metric/load.js'
 import type { Period } from '../../ui/metric/period.js'
@@ -81,10 +85,13 @@ export function currencyOf(view: View) {
 }
 
 /** Formats a value. Dispute rates get two decimals, because their limits are around 1%. */
-export function write(view: View, { name, unit }: Measure, value: number | null, isExact = false) {
+export function write(view: View, { name, unit }: Measure, value: number | null, largest = value) {
   if (value != null && unit === 'time') return f.stamp(value, 60e3)
-  if (value != null && unit === 'money')
-    return (isExact ? f.exact : f.figureMoney)({ amount: BigInt(Math.round(value)).toString(), ...currencyOf(view) })
+  if (value != null && unit === 'money') {
+    const { currency, exponent } = currencyOf(view)
+    const hasCents = Math.abs(f.major(largest ?? 0, exponent)) < 10_000
+    return f.moneyOf(f.major(Math.round(value), exponent).toFixed(hasCents ? exponent : 0), currency)
+  }
   if (value != null && name === 'dispute_rate') return f.percentText(value, 2)
   return formatOf({ unit }, currencyOf(view))(value)
 }
@@ -104,31 +111,31 @@ interface ValueProps {
   of: Measure
   value: number | null
   isUnpaid?: boolean
-  /** Large amounts keep their cents. */
-  isExact?: boolean
+  /** The largest amount in its column, which decides for all whether they have cents. With 0, they always do. */
+  largest?: number
   span: Span | null
   slice?: Filter[]
 }
 
-export function Value({ view, of, value, isUnpaid, isExact, span, slice }: ValueProps) {
+export function Value({ view, of, value, isUnpaid, largest, span, slice }: ValueProps) {
   // What isn't captured is the bridge's remainder, which no list of orders adds up to.
   const hasOrders = of.unit === 'ratio' ? value != null : !!value && of.name !== 'uncaptured_sales'
   return (
     <Behind href={hasOrders && ordersOf(view, of, span, slice)}>
-      {isUnpaid ? NONE_KNOWN : write(view, of, value, isExact)}
+      {isUnpaid ? NONE_KNOWN : write(view, of, value, largest)}
     </Behind>
   )
 }
 
-/** The button that adds a report's table to a board, where pinned.tsx shows it. */
-export const AddTable = ({
-  id,
-  title,
-  where = [],
-  by,
-}: {
-  id: string
-  title: string
-  where?: Filter[]
-  by?: string[]
-}) => <AddToBoard name={title} of={{ show: 'report', title, query: 'table=' + id, where: whereParam(where), by }} />
+/** Returns the props that give a panel the menu item "Add to board". Its dialog goes among the controls. */
+export function usePin(pin: Pin) {
+  const [isOpen, setOpen] = useState(false)
+  return {
+    menu: [hasRole('analyst') && { label: 'Add to board', icon: 'home', onClick: () => setOpen(true) }],
+    controls: isOpen && createPortal(<PanelDialog pin={pin} onClose={() => setOpen(false)} />, document.body),
+  }
+}
+
+/** Like usePin, for a report's table, which pinned.tsx shows on the board. */
+export const useTablePin = (id: string, title: string, where: Filter[] = [], by?: string[]) =>
+  usePin({ show: 'report', title, query: 'table=' + id, where: whereParam(where), by })
