@@ -3,7 +3,7 @@
 import test from 'node:test'
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
-import { close, mock, openIn, profile, shows, text, tile } from './browser.mjs'
+import { choose, close, mock, openIn, profile, shows, text, tile } from './browser.mjs'
 import { navigate } from './pages.mjs'
 import { PASSWORD, mailServer } from './setup.mjs'
 import { Shop, until } from './shop.mjs'
@@ -59,8 +59,8 @@ const BOOKS = {
   'Sales': '€375.00', 'Gross sales': '€390.00', 'Discounts': '€20.00', 'Returns': '€10.00', 'Net sales': '€360.00',
   'Shipping': '€5.00', 'Taxes': '€10.00', 'Refunds': '€10.00', 'Sold, but not captured in this period': '€150.00',
   'Money captured': '€235.00', 'Refund rate': '4.3%', 'Payment success rate': '80.0%',
-  'Orders': '6', 'Paid orders': '4', 'Average order value': '€96.25', 'Not known to be paid': '1',
-  'Value not known to be paid': '€45.00', 'Product sales': '€370.00', 'Units sold': '6', 'Parcels shipped': '1',
+  'Orders': '6', 'Paid orders': '4', 'Average order value': '€96.25', 'Awaiting payment': '1',
+  'Value awaiting payment': '€45.00', 'Product sales': '€370.00', 'Units sold': '6', 'Parcels shipped': '1',
   'Customers': '5', 'Returning customers': '1', 'Returning rate': '20.0%', 'Lifetime value': '€93.75',
   'Declined orders': '1', 'Recovered orders': '0', 'Recovery rate': '0.0%', 'Recovered sales': '€0.00',
   'Disputes': '€0.00', 'Disputes closed': '€0.00', 'Paid, not shipped, any date': '6', 'On-time rate': '–',
@@ -75,12 +75,12 @@ function readFigures() {
     words(e.querySelector(name)).replace(/(, in range| today)$/, '') + (/any date/.test(e.textContent) ? ', any date' : ''),
     words(e.querySelector(value)).trim(),
   ])
-  const unpaid = /(.*): (\d+) orders?, (.*)/.exec(document.querySelector('.unpaid')?.textContent)
+  const unpaid = /(\d+) orders? awaiting payment(.*)/.exec(document.querySelector('.reports-unpaid')?.textContent)
   return [
     ...pairs('.tile', '.k', '.v'), ...pairs('.option:has(.explore-total)', 'b', '.explore-total'),
     ...pairs('main dl > div', 'dt', 'dd'), ...pairs('.today-numbers tbody tr', 'td a', 'td + td'),
-    ...pairs('.reports-statement tr', 'th', 'td'),
-    ...unpaid ? [[unpaid[1], unpaid[2]], ['Value not known to be paid', unpaid[3]]] : [],
+    ...pairs('.reports-statement tr:not(.reports-unpaid)', 'th', 'td'),
+    ...unpaid ? [['Awaiting payment', unpaid[1]], ['Value awaiting payment', unpaid[2]]] : [],
   ]
 }
 
@@ -89,10 +89,10 @@ function readDigest({ raw }) {
   const section = /== Sales ==\r\n(.*?)\r\n==/s.exec(raw.replaceAll('=E2=82=AC', '€').replaceAll('=3D', '='))[1]
   return [...section.matchAll(/^([^:\r\n]+): (?:(\d+) orders?, )?(€?[\d.]+%?)\r$/gm)]
     .flatMap(([, name, orders, value]) =>
-      orders ? [[name, orders], ['Value not known to be paid', value]] : [[name, value]])
+      orders ? [['Awaiting payment', orders], ['Value awaiting payment', value]] : [[name, value]])
 }
 
-const parseCSV = file => file.replace('\ufeff', '').trim().split(/\r?\n/)
+const parseCSV = file => file.replace('\ufeff', '').split('\r\n\r\n')[0].trim().split(/\r?\n/)
   .map(row => [...row.matchAll(/(?:^|,)("(?:[^"]|"")*"|[^,]*)/g)].map(m => m[1].replace(/^"|"$/g, '')))
 
 async function download(page, button) {
@@ -100,7 +100,7 @@ async function download(page, button) {
   return parseCSV(readFileSync(await file.path(), 'utf8'))
 }
 
-const FIELDS = ['method', 'country', 'product', 'product_id', 'customer', 'customer_type', 'decline_reason']
+const FIELDS = ['method', 'country', 'base_product', 'customer', 'customer_type', 'decline_reason']
 
 export function figures(context) {
   test('figures with the same name are equal everywhere', async t => {
@@ -146,7 +146,7 @@ export function figures(context) {
         await shows(one, 'the first screen',
           `[...document.querySelectorAll('.today-facts dt + dd')].map(e => e.textContent).join(' ')`,
           one === wall ? '€375.00 6 80.0%' : '€375.00 6 €96.25 80.0%')
-        await read(one, one === wall ? 'the wall' : 'Home', 'Value not known to be paid')
+        await read(one, one === wall ? 'the wall' : 'Home', 'Sales')
       }
     })
 
@@ -156,8 +156,8 @@ export function figures(context) {
       await shows(page, 'Home', text('.today-numbers td:last-child'), '€50.00')
       await shows(page, 'its change', text('.today-change'), /^7\.5× vs €50\.00 /)
       await page.click('.today-bridge')
-      await shows(page, 'the report', text('.tile .d'), 'up 650.0%from €50.00')
-      await page.click('a:text("Open in Explore")')
+      await shows(page, 'the report', text('.tile .d'), 'up 650.0% vs €50.00')
+      await choose(page, '[aria-labelledby=p-chart]', 'Open in Explore')
       await shows(page, 'Explore', text('.explore .metric-total'), /^€375\.00.*650\.0%€50\.00 in /)
     })
 
@@ -190,12 +190,15 @@ export function figures(context) {
     }
 
     await t.test('the reports, their files, Overview and Explore are read', async () => {
-      for (const report of ['sales', 'products', 'customers', 'payments', 'delivery']) {
+      const leading = { sales: 'Awaiting payment', products: 'Product sales', customers: 'Customers',
+        payments: 'Money captured', delivery: 'Paid, not shipped, any date' }
+      for (const [report, figure] of Object.entries(leading)) {
         await navigate(page, `/reports/${report}?${RANGE}`)
         await shows(page, 'the heading', text('h1') + '.toLowerCase()', report)
-        await read(page, 'the report ' + report, 'Not known to be paid')
-        for (const button of await page.locator('[title="Save as CSV"]').all()) {
-          const [head, ...rows] = await download(page, button)
+        await read(page, 'the report ' + report, figure)
+        for (const panel of await page.locator('section.panel').all()) {
+          await panel.locator('[aria-haspopup=menu]').click()
+          const [head, ...rows] = await download(page, page.getByRole('menuitem', { name: 'Save as CSV' }))
           const charted = head[0] === 'From' && catalogue.find(one => head[2] === one.title + ' (EUR)')
           await (charted ? addUp('the chart of ' + report, charted.title, rows, 2) : checkFile([head, ...rows]))
         }
@@ -238,7 +241,7 @@ export function figures(context) {
       const range = `from=${at(-3)}&to=${at(-2)}`
       await navigate(page, `/reports?${range}`)
       await shows(page, 'the report', tile('Sales'), 'None known')
-      await shows(page, 'its orders', text('.unpaid'), 'Not known to be paid: 1 order, €70.00')
+      await shows(page, 'its orders', text('.reports-unpaid'), '1 order awaiting payment€70.00')
       await navigate(page, `/overview?${range}`)
       await shows(page, 'Overview', tile('Sales'), 'None known')
       await navigate(page, '/orders/coat')

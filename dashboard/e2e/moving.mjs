@@ -2,7 +2,7 @@
 import test from 'node:test'
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
-import { accessible, close, openIn, profile, shows, text, tile } from './browser.mjs'
+import { accessible, choose, close, openIn, profile, shows, text, tile } from './browser.mjs'
 import { navigate, openTab } from './pages.mjs'
 import { Shop, until } from './shop.mjs'
 
@@ -41,7 +41,7 @@ const pages = today => ({
     [/Time to ship –/, /Time to ship \d+ min/]],
   '/explore/net_sales?range=1h&by=country': [[/€280\.00/, /€5,250\.00/], [/France €80\.00/, /France €5,080\.00/]],
   ['/report?week=' + today]: [[/€300\.00 from 2 paid orders/, /€5,270\.00 from 3 paid orders/]],
-  '/orders?range=1h': [[/2 orders.*€300\.00 in total/, /3 orders.*€5,300\.00 in total/], [null, /o-lamp Shipped/]],
+  '/orders?range=1h': [[/2 orders.*worth €300\.00/, /3 orders.*worth €5,300\.00/], [null, /o-lamp Shipped/]],
   '/orders/o-desk': [[/Captured €200\.00 Paid/, /Captured €200\.00 Refunded €30\.00/]],
   '/orders/o-lamp': [[/Shipped after not shipped.*Items €80\.00 Shipping €5\.00 Tax €15\.00 Total €100\.00/,
     /Shipped after \d+ min/]],
@@ -136,8 +136,10 @@ export function moving(at) {
       await page.goto(shop.url + '/reports/products?range=today')
       await shows(page, 'the change', VISIBLE, /Desk €200\.00 up 25\.0%/)
       await page.click('.place-tabs a:text-is("Sales")')
-      const [file] = await Promise.all([page.waitForEvent('download'), page.click('[aria-label^="Save From gross"]')])
-      assert.match(readFileSync(await file.path(), 'utf8'), /\nequals,Sales,5270,160\b/)
+      const [file] = await Promise.all([page.waitForEvent('download'),
+        choose(page, '[aria-labelledby=p-statement]', 'Save as CSV')])
+      assert.match(readFileSync(await file.path(), 'utf8'), /\nequals,Sales,5270\.00,160\.00(,[\d-]+T[\d:Z+-]+){4}\r/)
+      assert.match(file.suggestedFilename(), /^weir-sales-statement-([\d-]+)-to-\1\.csv$/)
       await navigate(page, '/explore/refund_rate?range=7d')
       await shows(page, 'the step of the refund rate', `document.querySelector('[aria-label=Step]')?.value`, 'day')
       for (const [typed, want] of [['France', /where=country:FR/], ['yesterday', /refund_rate.*range=yesterday/],

@@ -36,7 +36,9 @@ const ranked = (list, key, value) =>
 // Each order that wasn't paid was declined, which makes it a failed try.
 const customers = groups(orders.filter(isPaid).filter(customerOf), customerOf).map(([, own]) => own)
 
-const euros = n => n.toLocaleString('en-GB', { style: 'currency', currency: 'EUR' })
+/** Formats an amount as figures are: without cents if it, or the largest in its column, is at least 10,000. */
+const euros = (n, largest = n) =>
+  n.toLocaleString('en-GB', { style: 'currency', currency: 'EUR', maximumFractionDigits: largest < 1e4 ? 2 : 0 })
 const percent = (share, minimumFractionDigits = 1) =>
   share.toLocaleString('en-GB', { style: 'percent', minimumFractionDigits })
 const count = list => list.length.toLocaleString('en-GB')
@@ -75,7 +77,7 @@ export function questions(at) {
     }
     const tileIs = (label, want) => shows(page, label, tile(label), want)
     const tableIs = (id, rows, write, column = 1) => shows(page, 'the table ' + id, rowsOf(id, rows.length, column),
-      rows.map(([name, value]) => `${name}: ${write(value)}`).join('; '))
+      rows.map(([name, value]) => `${name}: ${write === euros ? euros(value, rows[0][1]) : write(value)}`).join('; '))
     const listed = async link => (await shop.get('/v1' + await page.getAttribute(link, 'href'))).total
     const question = (name, answer) => test(name, async () => {
       clicks = 0
@@ -88,8 +90,9 @@ export function questions(at) {
     question('What did we sell, and by which payment method?', async () => {
       await report('Sales')
       await tileIs('Sales', euros(salesOf(() => true)))
-      await tileIs('Net sales', euros(sum(orders.filter(o => isPaid(o) && !isRefunded(o)),
-        o => o.total - o.breakdown.tax - o.breakdown.shipping)))
+      const kept = orders.filter(o => isPaid(o) && !isRefunded(o))
+      await shows(page, 'Net sales', text('.reports-statement tr.b td'),
+        euros(sum(kept, o => o.total - o.breakdown.tax - o.breakdown.shipping), 0))
       await tableIs('how',
         ranked(captures, e => METHODS[e.method], ([{ method }]) => salesOf(e => e.method === method)), euros)
       assert.equal(await listed(panel('how') + ' td.r a'), captures.filter(e => e.method === 'card').length)
@@ -98,7 +101,7 @@ export function questions(at) {
     question('Which carrier is slowest in which region?', async () => {
       const hours = e => (Date.parse(e.time) - Date.parse(orderOf(e).time)) / 3600e3
       const median = list => list.map(hours).sort((a, b) => a - b)[list.length >> 1]
-      const [[name, want]] = ranked(parcels, e => `${e.carrier} · ${orderOf(e).region}`, median)
+      const [[name, want]] = ranked(parcels, e => `${e.carrier.toUpperCase()} · ${orderOf(e).region}`, median)
       await report('Delivery')
       const row = await shows(page, 'the slowest', rowsOf('slowest', 1, 1), new RegExp(`^${name}: `))
       const [d, h = 0] = row.match(/\d+/g).map(Number)
@@ -171,8 +174,8 @@ export function questions(at) {
         .filter(([, rate]) => rate > 0)
       const standing = rate => rate > 0.015 ? 'Over' : rate >= 0.75 * 0.015 ? 'Near' : 'Below'
       assert.ok(rates.some(([brand]) => brand !== 'Amex'), 'no brand with a limit has a dispute')
-      await report('Payments')
-      await choose('Time range', 'Last month')
+      await click('.rail a[title=Fraud]')
+      await choose('Month', 'Nov 2025')
       await tableIs('disputes', rates, rate => percent(rate, 2))
       await tableIs('disputes', rates.map(([brand, rate]) =>
         [brand, brand === 'Amex' ? 'Not set' : standing(rate) + ' 1.50%']), String, 4)
@@ -238,7 +241,9 @@ export function questions(at) {
         for (const label of await page.locator('.tile .cover[href*="figure="]').allTextContents()) {
           await page.dispatchEvent(`.tile .cover:text-is("${label}")`, 'click')
           await shows(page, 'the chart', text('#p-chart'), label)
-          await navigate(explore, await page.getAttribute('a:text("Open in Explore")', 'href') + '&by=none')
+          await page.click(panel('chart') + ' [aria-haspopup=menu]')
+          await navigate(explore, await page.getAttribute('a:has-text("Open in Explore")', 'href') + '&by=none')
+          await page.keyboard.press('Escape')
           await shows(explore, label, text('.metric-total > b'), await page.evaluate(tile(label)))
         }
       }

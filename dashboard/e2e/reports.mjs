@@ -24,7 +24,6 @@ export function reports(at) {
     await page.goto(shop.url + '/reports?from=2026-03-01T00:00Z&to=2026-03-04T00:00Z')
     await shows(page, 'the order value', tile('Order value'), '€20.00')
     await shows(page, 'what is missing', text('main'), /received no payments.*USD/)
-    await shows(page, 'the unpaid orders', text('.unpaid'), 'Not known to be paid: 3 orders, €20.00')
     await page.selectOption('select[aria-label=Currency]', 'USD')
     await shows(page, 'the dollars', tile('Order value'), 'US$10.00')
 
@@ -43,8 +42,31 @@ export function reports(at) {
 
     await page.click('.brand')
     await shows(page, 'Home', text('h1'), /^Order value was /)
-    await shows(page, 'its unpaid orders', text('.unpaid'), /^Not known to be paid: 1 order/)
     page.wrong = page.wrong.filter(line => !/\b403\b/.test(line))
+    await close(page)
+  })
+
+  test('reports call orders, customers and products what the shop calls them', async t => {
+    const shop = await Shop.empty()
+    t.after(() => shop.close())
+    const event = (type, n, more) => JSON.stringify({ id: `shopify:516${n}:${type.split('.')[1]}`, type,
+      order_id: '516' + n, time: `2026-03-0${n}T10:00:00Z`, currency: 'EUR', store: 'mugs.myshopify.com', ...more })
+    await shop.send([...['S', 'Blue / M'].flatMap((size, i) => [
+      event('order.created', i + 1, { number: '#100' + (i + 1), email_hash: '4c74'.repeat(8), country: 'FR', total: 40,
+        items: [{ product_id: 'sku-' + i, name: 'Shirt - ' + size, quantity: 1, price: 40 }] }),
+      event('payment.captured', i + 1, { payment_id: 'p-' + i, amount: 40 }),
+    ]), event('shipment.dispatched', 1, { shipment_id: 's-1' })])
+
+    const page = await open(at().browser, shop.url + '/reports/products?from=2026-03-01T00:00Z&to=2026-03-04T00:00Z')
+    const rowsOf = id => text(`[aria-labelledby=p-${id}] tbody`)
+    await shows(page, 'the best seller', rowsOf('products'), 'Shirt€80.002')
+    await shows(page, 'only the fields that the shop sends', text('main .seg'), 'ProductVariant')
+    await page.click('.place-tabs a:text-is("Customers")')
+    await shows(page, 'the best customer', rowsOf('best'), /^Customer of #1001France/)
+    await page.click('.place-tabs a:text-is("Delivery")')
+    await shows(page, 'what is waiting', rowsOf('waiting'), /^#1002France/)
+    assert.equal(await page.getAttribute('a:text("Open in Shopify")', 'href'),
+      'https://mugs.myshopify.com/admin/orders/5162')
     await close(page)
   })
 }
