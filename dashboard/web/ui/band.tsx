@@ -325,7 +325,7 @@ function Plot(props: BandProps & { slots: Slot[]; frame: ReturnType<typeof frame
         d={area(slots.map(s => (s.normal ? [xy(s, s.normal.high)!, xy(s, s.normal.low)!] : null)))}
       />
       {props.filled && (
-        <path class="band-fill" d={area(drawn.map(s => (s.value == null ? null : [xy(s, s.value)!, xy(s, 0)!])))} />
+        <path class="band-fill" d={area(slots.map(s => (s.value == null ? null : [xy(s, s.value)!, xy(s, 0)!])))} />
       )}
       <path fill={`url(#${hatch})`} d={missing} />
       <path class="lg-dash" fill="none" d={line(slots.map(s => xy(s, s.before)))} />

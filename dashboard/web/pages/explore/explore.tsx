@@ -87,18 +87,15 @@ function One({ view, catalogue, canSplit }: { view: View; catalogue: Catalogue; 
         <span class="sp"></span>
         <Actions view={view} period={period} draw={draw} />
       </div>
-      <p class="muted explore-help">
-        {metric.description}{' '}
-        {successor && (
-          <>
-            Other pages show{' '}
-            <a class="link" href={withRange(to('explore', successor))}>
-              {titleOf(successor)}
-            </a>{' '}
-            instead.
-          </>
-        )}
-      </p>
+      {successor && (
+        <p class="muted explore-help">
+          Other pages show{' '}
+          <a class="link" href={withRange(to('explore', successor))}>
+            {titleOf(successor)}
+          </a>{' '}
+          instead.
+        </p>
+      )}
       <Controls view={view} period={period} catalogue={catalogue}>
         {fieldsOf(metric).length > 0 && <SplitControls view={view} draw={draw} />}
       </Controls>

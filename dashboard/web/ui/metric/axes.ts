@@ -2,6 +2,7 @@
 import * as f from '../../format.js'
 import { nameOf } from '../names.js'
 import { isSequence } from './drawings.js'
+import type { Period } from './period.js'
 import type { Figure } from './ranking.js'
 import { isAverage } from './view.js'
 import type { Filter, View } from './view.js'
@@ -55,7 +56,7 @@ function sequenceOf(field: string, seen: string[]) {
 export interface Tick extends Labelled {
   word: string
   /** For narrow places. */
-  short: string
+  short?: string
 }
 
 export interface Axis {
@@ -74,11 +75,27 @@ export function axisOf(view: View, field: string, figures: Figure[], most: numbe
   const seen = [...sizes.keys()].sort((a, b) => sizes.get(b)! - sizes.get(a)! || a.localeCompare(b))
   const tickOf = (value: string): Tick => {
     const labels = { [field]: value }
-    const word = wordOf(field, figures.find(one => one.labels[field] === value) ?? { labels })
-    return { labels, word, short: field === 'weekday' ? word.slice(0, 3) : word }
+    const row = figures.find(one => one.labels[field] === value) ?? { labels }
+    // A customer's name arrives later, and redraws the component that read it.
+    return {
+      labels,
+      get word() {
+        return wordOf(field, row)
+      },
+      short: field === 'weekday' ? value.slice(0, 3) : undefined,
+    }
   }
   if (!isSequence(field)) return { field, ticks: seen.slice(0, most).map(tickOf), isCut: seen.length > most }
   // A value that a filter excludes isn't zero.
   const isFiltered = view.where.some(([label]) => label.startsWith(field))
   return { field, ticks: inOrder([field], (isFiltered ? seen : sequenceOf(field, seen)).map(tickOf)), isCut: false }
+}
+
+/** Names the weekdays that a range has once more than the others, if that raises their totals by over a tenth. */
+export function extraWeekdays(view: View, { from, until }: Period) {
+  const days = Math.round((f.startOfDay(until - 1, 1) - f.startOfDay(from)) / 86400e3)
+  if (!view.by.includes('weekday') || isAverage(view) || days < 7 || days > 70 || days % 7 === 0) return ''
+  const first = new Date(from + f.offset(from)).getUTCDay() + 6
+  const names = Array.from({ length: days % 7 }, (_, i) => CYCLES.weekday[(first + i) % 7])
+  return 'with an extra ' + (names.length > 2 ? `${names[0]} to ${names.at(-1)}` : names.join(' and '))
 }

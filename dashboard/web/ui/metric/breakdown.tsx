@@ -70,6 +70,7 @@ function useColumns({ view, narrow }: Props, data?: Rows | null, sort?: string |
   const reasonOf = (row: Row) => reasons?.get(keyOf(view, row.labels))
   const isComparable = view.metric.unit !== 'money' || !view.by.includes('currency')
   const most = rows.reduce((most, r) => Math.max(most, r.value ?? 0), 0)
+  const format = (row: Row, value: number | null) => formatOf(view.metric, row, isComparable ? most : 0)(value)
   // The answer also has the rest of a list that was cut.
   const sum = answer.series.reduce((sum, s) => sum + Number(s.points[0]?.value ?? 0), 0)
   const hasShares = isComparable && isAdditive(view.metric) && !view.by.includes('stage') && sum > 0
@@ -92,7 +93,7 @@ function useColumns({ view, narrow }: Props, data?: Rows | null, sort?: string |
       value: row => row.value,
       cell: row => (
         <span class={'b' + (row.few ? ' muted' : row.clear && row.loss > 0 ? ' bad' : '')}>
-          <Behind href={orders(row)}>{formatOf(view.metric, row)(row.value)}</Behind>
+          <Behind href={orders(row)}>{format(row, row.value)}</Behind>
         </span>
       ),
     },
@@ -111,7 +112,7 @@ function useColumns({ view, narrow }: Props, data?: Rows | null, sort?: string |
       cell: row => (
         <span class="muted">
           <Behind href={!!row.baseCount && !earlier!.rough && ordersOf(earlier!, filtersOf(view, row))}>
-            {formatOf(view.metric, row)(row.base)}
+            {format(row, row.base)}
           </Behind>
         </span>
       ),
@@ -134,11 +135,7 @@ function useColumns({ view, narrow }: Props, data?: Rows | null, sort?: string |
         value: differenceOf,
         cell: row => {
           const d = differenceOf(row)
-          return (
-            d != null && (
-              <span class="muted">{(d < 0 ? '−' : d > 0 ? '+' : '') + formatOf(view.metric, row)(Math.abs(d))}</span>
-            )
-          )
+          return d != null && <span class="muted">{(d < 0 ? '−' : d > 0 ? '+' : '') + format(row, Math.abs(d))}</span>
         },
       },
     reasons && {

@@ -47,8 +47,8 @@ function shadesOf(cells: Cell[], isAverage: boolean) {
 
 /** Labels columns of the given width. A sequence skips labels that don't fit. */
 function Labels({ axis: { field, ticks }, room }: { axis: Axis; room: number }) {
-  const isShort = field === 'weekday' && widthOf(ticks.map(tick => tick.word)) > room
-  const words = ticks.map(tick => (isShort ? tick.short : tick.word))
+  const isShort = widthOf(ticks.map(tick => tick.word)) > room
+  const words = ticks.map(tick => (isShort && tick.short) || tick.word)
   const every = isSequence(field) ? ([1, 2, 3, 6, 12].find(n => n * room >= widthOf(words) + 4) ?? 24) : 1
   return (
     <div class={'picture-labels' + (isSequence(field) ? '' : ' names')}>
@@ -159,7 +159,7 @@ export function HeatMap({ axes: [rows, columns], cellOf, format, label, unit, is
   const [root, [width]] = useBox()
   const cells = rows.ticks.flatMap(row => columns.ticks.map(column => cellOf(row, column)))
   const { low, high, shareOf } = shadesOf(cells, isAverage)
-  const left = Math.min(width / 4, widthOf(rows.ticks.map(tick => tick.short)) + 8)
+  const left = Math.min(width / 4, widthOf(rows.ticks.map(tick => tick.short ?? tick.word)) + 8)
   const room = (width - left) / columns.ticks.length
   const write = ({ value }: Cell) =>
     value || (isAverage && value === 0) ? format(value, unit === 'money' ? high : undefined) : ''
@@ -169,7 +169,7 @@ export function HeatMap({ axes: [rows, columns], cellOf, format, label, unit, is
     <div class="picture picture-heat" ref={root} style={{ '--left': left + 'px', '--lines': rows.ticks.length }}>
       <div class="picture-rows">
         {rows.ticks.map(tick => (
-          <bdi class="ell">{tick.short}</bdi>
+          <bdi class="ell">{tick.short ?? tick.word}</bdi>
         ))}
       </div>
       <Field {...{ cells, format, label }} columns={columns.ticks.length}>

@@ -9,6 +9,7 @@ import { Asked, Panel, State } from '../../parts.js'
 import { windowWord } from '../../chart.js'
 import { BandChart } from '../band.js'
 import { lazy } from '../lazy.js'
+import { route } from '../../router.js'
 import { hasRole } from '../../session.js'
 import { coverageNote } from '../../shop.js'
 import { Versus } from './change.js'
@@ -64,6 +65,12 @@ function Peak({ view, chart: { points, figures }, ordersOf }: TotalProps) {
   )
 }
 
+/** Says what the pale line or the band is. */
+function Key({ view, chart: { points } }: Omit<TotalProps, 'ordersOf'>) {
+  const kind = points.some(p => p.normal) ? 'range' : points.some(p => p.previous?.value != null) && 'line'
+  return kind ? <span class={'metric-key hide-s ' + kind}>{comparisonWord(view)}</span> : null
+}
+
 function Total({ view, chart, ordersOf }: TotalProps) {
   const { earlier, figures } = chart
   const row = judge(view, figures[0])
@@ -71,6 +78,7 @@ function Total({ view, chart, ordersOf }: TotalProps) {
   const when = row.normal
     ? `Normal is ${format(row.normal.low)} to ${format(row.normal.high)}`
     : earlier && (earlier.rough ? 'Estimated for ' : '') + f.period(earlier.from, earlier.to)
+  const isAsked = view.compare !== 'none' && route.value.params.has('compare')
   const coverage = coverageNote(chart.answer, eventsWord(view.metric.name))
   return (
     <>
@@ -82,6 +90,7 @@ function Total({ view, chart, ordersOf }: TotalProps) {
       {view.metric.kind === 'quantiles' && <span>{QUANTILES[view.quantile as keyof typeof QUANTILES]}</span>}
       {coverage && <span class="pill warn">{coverage}</span>}
       <Versus view={view} row={row} when={when} href={earlier && !earlier.rough && ordersOf(earlier, view.where)} />
+      {isAsked && row.base == null && <span class="muted sm">nothing to compare with</span>}
     </>
   )
 }
@@ -160,6 +169,7 @@ export function MetricChart({
         {!bare && <Total view={view} chart={chart} ordersOf={ordersOf} />}
         {beside?.(chart)}
         {span === 12 && <Peak view={view} chart={chart} ordersOf={ordersOf} />}
+        {span > 6 && <Key view={view} chart={chart} />}
       </p>
       {goal && <Progress goal={goal} view={view} catalogue={catalogue} />}
       {above?.(chart)}

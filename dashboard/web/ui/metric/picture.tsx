@@ -1,11 +1,12 @@
 // A panel that draws a split as lines, bars, a heat map or a table with two axes.
 import type * as api from 'weir/api'
+import { zoneWord } from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Asked, Panel, State } from '../../parts.js'
 import { coverageNote } from '../../shop.js'
 import { BandChart } from '../band.js'
 import { Behind, Warnings } from '../notes.js'
-import { axisOf, filtersOf, inOrder, keyOf } from './axes.js'
+import { axisOf, extraWeekdays, filtersOf, inOrder, keyOf } from './axes.js'
 import type { Tick } from './axes.js'
 import { Bars, HeatMap, Pivot } from './cells.js'
 import type { Cell } from './cells.js'
@@ -52,7 +53,8 @@ type Data = Awaited<ReturnType<typeof load>> & { period: Period }
 
 function Picture({ view, data, label, onPick }: Pick<Props, 'view' | 'onPick'> & { data: Data; label: string }) {
   const ordersOf = useOrdersLink(view)
-  const format = formatOf(view.metric, data.figures[0])
+  const largest = [...data.byKey.values()].reduce((most, one) => Math.max(most, one.value ?? 0), 0)
+  const format = formatOf(view.metric, data.figures[0], largest)
   const cellOf = (...ticks: Tick[]): Cell => {
     const labels = Object.assign({}, ...ticks.map(tick => tick.labels))
     const figure = data.byKey.get(keyOf(view, labels))
@@ -116,11 +118,12 @@ export function PicturePanel({ frame, view: asked, catalogue, draw: wanted, note
     )
   const cut = data?.isCut ? [`Only the ${MAX_ROWS} largest values are included. Add a filter to see others.`] : []
   const caveats = data ? [...caveatsOf(view, data), coverageNote(data.answer, eventsWord(view.metric.name))] : []
+  const zone = view.by.includes('hour_of_day') && zoneWord()
   const top = data?.axes.some(axis => axis.isCut) && 'Top ' + data.axes.map(axis => axis.ticks.length).join(' × ')
   return (
     <Panel
       {...frame}
-      what={[top, frame.what].filter(Boolean).join(', ')}
+      what={[top, frame.what, zone, data && extraWeekdays(view, data.period)].filter(Boolean).join(', ')}
       strip={<Warnings of={[note, ...caveats, ...(view.by.length > 1 ? cut : [])]} about={remarksOf(view)} />}
       of={[{ ready: !!data }]}
       table={() => tableOf(view, data!, [...data!.warnings, ...cut])}

@@ -214,14 +214,18 @@ export interface Currency {
   exponent: number
 }
 
-/** Returns a function that writes a metric's values. With `top`, it writes a tick of an axis that ends there. */
-export function formatOf({ unit }: { unit: string }, { currency, exponent }: Currency) {
+/**
+ * Returns a function that writes a metric's values. With `top`, it writes a tick of an axis that ends there. If the
+ * `largest` amount of a table drops its cents, all do, so that their digits line up.
+ */
+export function formatOf({ unit }: { unit: string }, { currency, exponent }: Currency, largest = 0) {
   return (value: number | null, top?: number): string => {
     if (value == null) return '–'
     if (unit === 'seconds') return f.durationText(value)
     if (unit === 'ratio') return f.percentText(value, top != null && top >= 0.1 ? 0 : 1)
     if (unit !== 'money') return f.number(value, Math.abs(value) < 10 ? 1 : 0)
     if (top != null) return f.moneyAxis(value, currency, exponent, top)
+    if (f.major(largest, exponent) >= 10_000) return f.moneyOf(String(Math.round(f.major(value, exponent))), currency)
     return f.figureMoney({ amount: BigInt(Math.round(value)).toString(), currency, exponent })
   }
 }

@@ -5,7 +5,9 @@ import { useLive } from '../../api.js'
 import * as f from '../../format.js'
 import { h } from '../../html.js'
 import { Asked, points } from '../../parts.js'
-import { prose, sentence } from '../../say.js'
+import { prose } from '../../say.js'
+import { titleOf } from '../figures.js'
+import { nameOf } from '../names.js'
 import { Warnings } from '../notes.js'
 import { filterWord, formatOf } from './view.js'
 
@@ -47,7 +49,7 @@ function Effects({ of, figure, onSlice }: { of: api.WhyOutputBody } & Omit<Props
   const deductions = DEDUCTIONS[figure]
   const names = { ...PARTS, deductions, ...(deductions && { orders: 'Paid orders', basket: 'Average order value' }) }
   const earlier = f.period(Date.parse(of.compared.from), Date.parse(of.compared.to))
-  const field = sentence(slices[0]?.field ?? '').toLowerCase()
+  const field = titleOf(slices[0]?.field ?? '').toLowerCase()
   const details: Record<string, string> = { mix: `Shifts from one ${field} to another`, rate: `Within each ${field}` }
   return (
     <table aria-label="What each cause added to the change">
@@ -70,6 +72,10 @@ function Effects({ of, figure, onSlice }: { of: api.WhyOutputBody } & Omit<Props
   )
 }
 
+/** Returns the server's sentence with the page's name for its slice: Germany rather than DE. */
+const named = ({ sentence: text, slices: [s] }: api.WhyOutputBody) =>
+  s ? text.replace(` ${s.value} stands out`, () => ` ${nameOf(s.field, s.value)} stands out`) : text
+
 export function Why({ figure, params, onSlice }: Props) {
   const asked = useLive(`/v1/metrics/${figure}/why?${params}`)
   const answer = asked.data as api.WhyOutputBody | undefined
@@ -78,7 +84,7 @@ export function Why({ figure, params, onSlice }: Props) {
       {answer && (
         <div class="metric-why">
           <Warnings of={answer.warnings} />
-          <p class="why-sentence">{prose(answer.sentence)}</p>
+          <p class="why-sentence">{prose(named(answer))}</p>
           <Effects of={answer} figure={figure} onSlice={onSlice} />
         </div>
       )}
