@@ -13,6 +13,7 @@ import (
 
 	"weir/topology/metric"
 	"weir/topology/spelling"
+	"weir/views/internal/declines"
 	"weir/views/normal"
 )
 
@@ -57,7 +58,7 @@ func title(d *normal.Incident) string {
 	case d.Kind == normal.Cheap:
 		return capitalized(what + " are selling for much less than normal")
 	case d.Kind == normal.Failing && d.Labels[declineCode] != "":
-		return "More " + what + " are failing with " + d.Labels[declineCode]
+		return "More " + what + " are failing with " + declines.Phrase(d.Labels[declineCode])
 	case d.Kind == normal.Failing && d.Actual < d.Expected/2:
 		return capitalized(what + " are failing")
 	case d.Kind == normal.Failing:
@@ -83,7 +84,7 @@ func summary(d *normal.Incident, at time.Time, zone *time.Location) string {
 		actual, usual := money(int64(math.Round(d.Actual)), d.Currency), money(int64(math.Round(d.Expected)), d.Currency)
 		return fmt.Sprintf("%s per order line %s. Normally %s.", actual.Text(), when, usual.Text())
 	case d.Kind == normal.Failing && d.Labels[declineCode] != "":
-		return fmt.Sprintf("%s of %s failed with this code %s. Normally %s do.", count(d.Failed), count(d.Of), when,
+		return fmt.Sprintf("%s of %s failed for this reason %s. Normally %s do.", count(d.Failed), count(d.Of), when,
 			spelling.Percent(1-d.Expected)) + testedNote(d)
 	case d.Kind == normal.Failing:
 		return fmt.Sprintf("%s of %s succeeded %s. Normally %s do.", count(d.Of-d.Failed), count(d.Of), when,

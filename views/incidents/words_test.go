@@ -16,8 +16,8 @@ func TestTitlesAndSummaries(t *testing.T) {
 			"1,056 of 1,200 succeeded since 12:50 CET. Normally 99.6% do.": {Kind: normal.Failing,
 			Metric: "payment_success_rate", Labels: labels{"method": "ideal", "country": "NL"}, Actual: 0.88,
 			Expected: 0.996, Failed: 144, Of: 1200},
-		"More payments are failing with gateway_error: " +
-			"30 of 100 failed with this code since 12:50 CET. Normally 0.4% do.": {Kind: normal.Failing,
+		"More payments are failing with gateway errors: " +
+			"30 of 100 failed for this reason since 12:50 CET. Normally 0.4% do.": {Kind: normal.Failing,
 			Metric: "payment_success_rate", Labels: labels{"decline_code": "gateway_error"}, Expected: 0.996,
 			Failed: 30, Of: 100},
 		"Parcels with DHL have stopped: None from 12:50 to 13:00 CET. Normally about 46.": {Kind: normal.Missing,

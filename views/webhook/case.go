@@ -49,7 +49,7 @@ func caseNotice(e *cloudEvent[caseevents.Data], o origin) notice {
 		n.Title = caseHeadings[c.Status] + c.Sentence
 	case caseevents.TypeWithdrawn:
 		n.Link = ""
-		n.advise("Nothing. The evidence no longer holds, or has expired.")
+		n.add(part{Text: "The evidence no longer holds, or has expired."})
 		return n
 	}
 	stoppable := field{"Can still be stopped", moneyIfAny(c.Stoppable)}
@@ -84,7 +84,7 @@ func caseAdvice(c *caseevents.Data) string {
 	case c.Status == alert.Confirmed && isUnshipped:
 		return "Cancel and refund the orders that haven't shipped."
 	case c.Status == alert.Confirmed || c.Status == alert.FalsePositive || c.Status == alert.Closed:
-		return "Nothing. Somebody has decided the case."
+		return ""
 	case isUnshipped && c.Held != nil && *c.Held == *c.Stoppable:
 		return "Its unshipped orders are already held. " + decide
 	case isUnshipped:

@@ -4,13 +4,16 @@ import (
 	"cmp"
 	"maps"
 	"net/url"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
 	"weir/topology/metric"
 	"weir/topology/spelling"
 	"weir/views/incidents"
+	"weir/views/internal/declines"
 	"weir/views/normal"
 )
 
@@ -46,14 +49,15 @@ func incidentNotice(e *cloudEvent[incidents.Incident], o origin) notice {
 	in := e.Data
 	n := notice{Title: in.Title, Foot: "incident " + in.ID, Link: linkToIncident(o.publicURL, in.ID),
 		LinkText: "Open the incident"}
-	summary, advice := prose(in.Summary), incidentAdvice(in)
+	summary, advice := spellPeriod(prose(in.Summary)), incidentAdvice(in)
 	switch {
 	case in.Decision != nil:
-		n.Title, advice = "Not a problem: "+in.Title, "Nothing. Somebody has dismissed it."
+		n.Title, advice = "Not a problem: "+in.Title, ""
 	case e.Type == incidents.TypeResolved:
-		n.Title, advice = "Resolved: "+in.Title, "Nothing. It is over."
+		n.Title, advice = "Resolved: "+in.Title, ""
 		if in.Monitor != "" || in.Metric == "" && in.Kind != string(normal.Silent) { // these are in the present tense
-			summary = "While it lasted: " + summary
+			n.add(part{Heading: "What was reported"})
+			summary = strings.Replace(summary, " in the past ", " over ", 1)
 		}
 	case e.Type == incidents.TypeReopened:
 		n.Title = "Reopened: " + in.Title
@@ -61,6 +65,21 @@ func incidentNotice(e *cloudEvent[incidents.Incident], o origin) notice {
 	n.add(part{Text: summary}, part{Fields: incidentFields(in, o)})
 	n.advise(advice)
 	return n
+}
+
+var (
+	shortPeriod = regexp.MustCompile(`( in the (?:past )?)(\d+)([smhdw])\b`)
+	periodUnits = map[string]string{"s": "second", "m": "minute", "h": "hour", "d": "day", "w": "week"}
+)
+
+// spellPeriod writes out the period in a monitor's summary: "5 minutes" for 5m.
+func spellPeriod(summary string) string {
+	m := shortPeriod.FindStringSubmatch(summary)
+	if m == nil {
+		return summary
+	}
+	n, _ := strconv.Atoi(m[2])
+	return strings.Replace(summary, m[0], m[1]+spelling.Count(n, periodUnits[m[3]]), 1)
 }
 
 func incidentFields(in *incidents.Incident, o origin) []field {
@@ -82,7 +101,7 @@ func incidentFields(in *incidents.Incident, o origin) []field {
 		add("Failed payments", numberIfAny(a.Failed))
 	}
 	if len(in.Errors) > 0 && in.Errors[0].DeclineCode != "" && in.Errors[0].DeclineCode != metric.None {
-		add("Most frequent error", in.Errors[0].DeclineCode+" ("+counted(in.Errors[0].Count, "payment")+")")
+		add("Most frequent error", declines.Name(in.Errors[0].DeclineCode)+" ("+counted(in.Errors[0].Count, "payment")+")")
 	}
 	var before, after string // only an earlier mark can be the cause
 	for _, m := range in.Marks {
@@ -110,7 +129,7 @@ func incidentAdvice(in *incidents.Incident) string {
 	case kind == normal.Cheap:
 		return "Check the prices, coupons and discounts that changed at that time."
 	case kind == normal.Silent:
-		return "Try to place an order. If that works, the shop is selling, and only weir doesn't hear of it."
+		return "Try to place an order. If that works, the shop is selling, but its events don't reach weir."
 	case in.Metric == "":
 		return "Check the connection in weir, under Settings. Until it is fixed, figures may be incomplete."
 	case strings.HasPrefix(in.Metric, "shipments"):

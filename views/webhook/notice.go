@@ -44,8 +44,12 @@ func (n *notice) add(parts ...part) {
 	}
 }
 
-// advise ends a notice with what its reader should do.
-func (n *notice) advise(text string) { n.add(part{Heading: "What to do"}, part{Text: text}) }
+// advise ends a notice with what its reader should do, if anything.
+func (n *notice) advise(text string) {
+	if text != "" {
+		n.add(part{Heading: "What to do"}, part{Text: text})
+	}
+}
 
 var lineBreaks = regexp.MustCompile(`[\n\v\f\r\x{85}\x{2028}\x{2029}]+`)
 
@@ -90,11 +94,11 @@ func alertNotice(e *alert.Event, o origin) notice {
 func alertAdvice(a *alert.Alert) string {
 	switch isStuck := a.Typology == rule.Operations; {
 	case a.Rule == sampleRule:
-		return "Nothing. Notifications reach you here."
+		return "No action is needed: this test shows that notifications reach you."
 	case a.Status == alert.Withdrawn:
-		return "Nothing. Later events showed that the rule didn't match."
+		return "No action is needed: later events showed that the rule didn't match."
 	case a.Status != alert.Open:
-		return "Nothing. Somebody has looked at it."
+		return ""
 	case isStuck && a.Episode == alert.Ended:
 		return "If the order is still in weir's Inbox, check it in your shop."
 	case isStuck:

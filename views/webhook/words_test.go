@@ -53,12 +53,12 @@ func TestEmailsSayWhatHappenedAndWhatToDo(t *testing.T) {
 		{tester(caseevents.TypeOpened, alert.Open, dollars(500), dollars(500)), []string{"are already held."}, nil},
 		{tester(caseevents.TypeDecided, alert.Confirmed, dollars(500), nil),
 			[]string{"Not shipped: $5.00", "Cancel and refund"}, []string{"Mark as fraud"}},
-		{tester(caseevents.TypeDecided, alert.FalsePositive, dollars(500), nil), []string{"Nothing."}, []string{"Cancel"}},
-		{monitor(incidents.TypeOpened, nil), []string{"[Mugs] Few payments", "€1,200.00 in the past",
-			"Reported: Sat 31 Jan, 13:00 CET", "Failed payments: 40 of 60", "processor_error (35 payments)",
+		{tester(caseevents.TypeDecided, alert.FalsePositive, dollars(500), nil), nil, []string{"Cancel", "What to do"}},
+		{monitor(incidents.TypeOpened, nil), []string{"[Mugs] Few payments", "€1,200.00 in the past 15 minutes.",
+			"Reported: Sat 31 Jan, 13:00 CET", "Failed payments: 40 of 60", "processor error (35 payments)",
 			"Check your payment provider"}, []string{"Ended"}},
-		{monitor(incidents.TypeResolved, new(noon.Add(time.Hour))), []string{"While it lasted: €1,200.00",
-			"Ended: Sat 31 Jan, 14:00 CET", "Nothing. It is over."}, []string{"Check"}},
+		{monitor(incidents.TypeResolved, new(noon.Add(time.Hour))), []string{"What was reported",
+			"Ended: Sat 31 Jan, 14:00 CET", "€1,200.00 over 15 minutes."}, []string{"Check", "What to do"}},
 	} {
 		if a := mailed(t, r, c.event); !a.Accepted() {
 			t.Fatal(a)

@@ -69,6 +69,9 @@ type ListedOrder struct {
 	Disputed    bool               `json:"disputed,omitempty"`
 	Attributes  []bodies.Attribute `json:"attributes,omitempty" doc:"custom fields"`
 
+	Product string `json:"product,omitempty" doc:"the name, or else the id, of the product in its most valuable line; missing for archived orders"`
+	Lines   int    `json:"lines,omitempty" doc:"the number of its lines; missing for archived orders"`
+
 	PartlyRefunded bool `json:"partly_refunded,omitempty" doc:"only part of the money was refunded"`
 
 	RiskStatus outcome.Status `json:"risk_status" enum:"approved,review,challenged,held,blocked"`
@@ -366,7 +369,19 @@ func listedOrder(id string, o *table.Order) ListedOrder {
 			l.Carrier = cmp.Or(e.Source, l.Carrier)
 		}
 	}
+	l.Product, l.Lines = mainProduct(o), len(o.CurrentItems())
 	return l
+}
+
+// mainProduct names the product of an order's most valuable line.
+func mainProduct(o *table.Order) (name string) {
+	var most int64
+	for _, item := range o.CurrentItems() {
+		if value := cmp.Or(item.AmountMinor, item.Quantity*item.PriceMinor); name == "" || value > most {
+			name, most = cmp.Or(item.Name, item.ProductId), value
+		}
+	}
+	return name
 }
 
 // isPartlyRefunded reports whether the customer has got back some of the money, but not all of it.

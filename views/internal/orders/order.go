@@ -54,7 +54,7 @@ var masks = []route.Mask{
 	route.Impersonal[RiskChange](),
 	route.Shows[OrderList]("Warnings"),
 	route.Shows[ListedOrder](
-		"ID Number Store State Country Region Channel Method DeclineCode Carrier RiskStatus Outcome"),
+		"ID Number Store State Country Region Channel Method DeclineCode Carrier Product RiskStatus Outcome"),
 	route.Shows[OrderState]("Findings"),
 	route.Impersonal[OrderOutcome](),
 	route.Impersonal[OrderLabel](),
