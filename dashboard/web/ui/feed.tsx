@@ -2,8 +2,9 @@
 import { useRef, useState } from 'preact/hooks'
 import type * as api from 'weir/api'
 import { useLive } from '../api.js'
+import { useSize } from '../chart.js'
 import * as f from '../format.js'
-import { Fragment, h } from '../html.js'
+import { h } from '../html.js'
 import { Asked, Pill, Skeleton, State } from '../parts.js'
 import { to } from '../router.js'
 import { nameOf } from './names.js'
@@ -89,10 +90,31 @@ function FeedStatus({ of }: { of: api.ListedOrder }) {
 function timeOf({ created_at }: api.ListedOrder) {
   if (!created_at) return '–'
   const at = Date.parse(created_at)
-  return f.newDay(at, Date.now()) || f.hms(at)
+  return f.newDay(at, Date.now()) || f.clock(at)
 }
 
-export function OrderFeed({ limit = 8, search = '' }: { limit?: number; search?: string }) {
+const FeedOrder = ({ of: o }: { of: api.ListedOrder }) => (
+  <a href={to('orders', o.id)}>
+    <span class="row">
+      <bdi class="feed-number ell">{o.number || o.id}</bdi>
+      <bdi class="ell" title={o.product}>{o.product}</bdi>
+      {o.product && o.lines! > 1 && <span class="sm muted">+{o.lines! - 1}</span>}
+      <b class="b">{totalOf(o)}</b>
+    </span>
+    <span class="row">
+      <span class="sm muted">{timeOf(o) + (o.country ? ' · ' + nameOf('country', o.country) : '')}</span>
+      <FeedStatus of={o} />
+    </span>
+  </a>
+)
+
+/** The minimum height of a row, in pixels. */
+const ROW = 48
+
+/** With `fills`, it takes the height of its panel, and shows as many orders as fit. */
+export function OrderFeed({ limit = 8, search = '', fills }: { limit?: number; search?: string; fills?: boolean }) {
+  const [box, [, height]] = useSize() as [{ current: HTMLDivElement | null }, number[]]
+  const room = fills ? Math.max(1, Math.min(limit, Math.floor(height / ROW))) : limit
   const { answer, list, orders, hold } = useOrders(`/v1/orders?limit=${limit}${search && '&' + search}`, CALM)
   const entrance = useArrivals(list?.orders.map(keyOf))
   const empty = list?.meta.partial ? (
@@ -101,31 +123,22 @@ export function OrderFeed({ limit = 8, search = '' }: { limit?: number; search?:
     <State icon="inbox" title={search ? 'No orders match' : 'No orders yet'} />
   )
   return (
+    <div ref={box} class={fills ? 'feed-box' : undefined}>
     <div {...hold}>
       <Asked of={answer}>
         {orders.length === 0 ? (
           empty
         ) : (
-          <>
-            <ol class="feed" aria-label="Newest orders" style={{ '--rows': orders.length }}>
-              {orders.map(o => (
+            <ol class="feed" aria-label="Newest orders" style={{ '--rows': Math.min(room, orders.length), '--row': (fills ? height / room : ROW) + 'px' }}>
+              {orders.slice(0, room).map(o => (
                 <li key={keyOf(o)} class={entrance(keyOf(o))}>
-                  <a href={to('orders', o.id)}>
-                    <span class="sm muted">{timeOf(o)}</span>
-                    <span class="feed-order">
-                      <span class="mono ell">{o.number || o.id}</span>
-                      <span class="sm muted ell">{o.country && nameOf('country', o.country)}</span>
-                    </span>
-                    <FeedStatus of={o} />
-                    <b class="b">{totalOf(o)}</b>
-                  </a>
+                  <FeedOrder of={o} />
                 </li>
               ))}
             </ol>
-            {list?.meta.partial && <p class="sm muted">Still indexing, so newer orders may be missing.</p>}
-          </>
         )}
       </Asked>
+    </div>
     </div>
   )
 }

@@ -15,7 +15,7 @@ import { DAY, type Day, HOUR, MINUTE, earlierWord, isAdditive, iso, ordersOf, sl
 import { useMetric, watermark, writer } from './figures.js'
 import { MAX_SPAN, rolling, runningTotal, spanFor } from './rolling.js'
 
-const useMarks = (from: number): api.Mark[] => useLive(`/v1/marks?from=${iso(from)}`).data?.marks ?? []
+export const useMarks = (from: number): api.Mark[] => useLive(`/v1/marks?from=${iso(from)}`).data?.marks ?? []
 
 const Key = ({ kind, children }: { kind: string; children: string }) => (
   <span>
@@ -85,7 +85,6 @@ export function DayChart({ day, metric, ...other }: DayProps & { daysBack: numbe
       <Caption title={title} href={exploreLink({ metric, from: day.start, to: day.end })}>
         <Key kind="own">{day.past ? 'That day' : 'Today'}</Key>
         {earlier.points.length > 0 && <Key kind="before">{name}</Key>}
-        <LastMark of={marks} />
       </Caption>
       <Asked of={own.asked} height={200}>
         <BandChart

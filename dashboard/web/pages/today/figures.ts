@@ -6,8 +6,9 @@ import * as f from '../../format.js'
 import { ordersLink } from '../../links.js'
 import { written } from '../../model.js'
 import { facts, figureOf, lastOrder } from '../../range.js'
+import { type Need, isKnown, useHas } from '../../ui/has.js'
 import { nameOf } from '../../ui/names.js'
-import { catalogue, fresh, metricOf, openedAt, ordersAt } from '../../store.js'
+import { catalogue, fresh, metricOf, ordersAt } from '../../store.js'
 import { shop } from '../../shop.js'
 import { NONE_KNOWN, SALES, isUnpaid, shown, titleOf } from '../../ui/figures.js'
 
@@ -58,6 +59,8 @@ export function useMetric(metric: string | null, params: Record<string, unknown>
   return { asked, answer, points, value, text, normal: points[0]?.normal }
 }
 
+export type Figure = ReturnType<typeof useMetric>
+
 /** Returns the address of the orders behind an answer. */
 export const ordersOf = (
   metric: string,
@@ -65,8 +68,8 @@ export const ordersOf = (
   isStored = !metricOf(metric),
 ) => ordersLink({ metric, source: isStored ? 'facts' : '', ...range })
 
-/** Returns the address of the day's report Sales, which leads from sales to the money captured. */
-export const reportLink = (day: Day) =>
+/** Returns the address of a period's report Sales, which leads from sales to the money captured. */
+export const reportLink = (day: Pick<Day, 'start' | 'end'>) =>
   '/reports?' + query({ from: iso(day.start), to: iso(day.end), tz: f.isLocal() ? 'local' : '' })
 
 /** Returns the day to show, or null until it is known. */
@@ -103,11 +106,16 @@ export function useEarlier(metric: string, day: Day, daysBack: number) {
   const range = soFar(day, daysBack)
   const isStored = Date.parse(range.from) >= ordersAt().stored
   const params = { window: 'all', ...range, source: isStored ? 'facts' : '' }
-  return useMetric(isStored || metricOf(metric) ? metric : null, params)
+  // On the day of the first order, the hours before it are unknown rather than empty.
+  const isKnown = ordersAt().first < f.shiftDays(day.now, -daysBack)
+  return useMetric(isKnown && (isStored || metricOf(metric)) ? metric : null, params)
 }
 
+/** Reports whether the shop's orders reach back to an earlier day. */
+export const knowsDay = (day: Day, daysBack: number) => ordersAt().first < f.startOfDay(day.start, 1 - daysBack)
+
 /** Returns how many days back sales are compared with: a week, unless the shop is younger. */
-export const usualDaysBack = (day: Day) => (openedAt() <= f.startOfDay(day.start, -6) ? 7 : 1)
+export const usualDaysBack = (day: Day) => (knowsDay(day, 7) ? 7 : 1)
 
 /** Names the day that is one or seven days before. */
 export const earlierWord = (day: Day, daysBack: number) =>
@@ -115,12 +123,20 @@ export const earlierWord = (day: Day, daysBack: number) =>
 
 export const SUCCESS = 'payment_success_rate'
 
+/** Returns a function that reports whether the shop sends something. If the facts can't tell, it may send anything. */
+export function useSends() {
+  const { received, has } = useHas()
+  return (need: Need) => (received.data ? has(need) : !!received.error || !facts.value)
+}
+
 /** Returns the day's figures by name. They are fetched once, so that the headline and the table agree. */
 export function useTotals(day: Day) {
   const lead = shown(SALES)
+  const sends = useSends()
   const rows = [
     lead,
     'orders',
+    lead === SALES ? 'paid_orders' : '',
     shown('average_order_value'),
     lead === SALES ? 'revenue' : '',
     shop.value.payments ? SUCCESS : '',
@@ -131,11 +147,14 @@ export function useTotals(day: Day) {
     const { answer, value, normal } = figure
     const roughly = (v: number) => writer(answer)(v, answer?.unit === 'money' && v >= 1e6 ? v : undefined)
     const isLow = !!normal && value != null && value < normal.low && roughly(value) !== roughly(normal.low)
+    // The day's own figure may prove it before the whole history has been read.
+    const isProven = metric === SUCCESS ? (value ?? 1) < 1 : !!value
+    const isSent = isProven || (metric === 'shipments_dispatched' ? sends('dispatches') : isKnown(metric, sends))
     return {
       ...figure,
       metric,
       title: titleOf(metric),
-      isShown: !!(metricOf(metric) ?? figureOf(metric)),
+      isShown: isSent && !!(metricOf(metric) ?? figureOf(metric)),
       isLow,
       usual: normal ? `${roughly(normal.low)} – ${roughly(normal.high)}` : '–',
     }
@@ -155,14 +174,8 @@ export function writer(answer: api.Answer | null) {
     if (answer?.unit === 'ratio') return f.percent(value, top ? 0 : 1) + '%'
     if (answer?.unit === 'seconds') return f.durationText(value)
     if (answer?.unit !== 'money') return f.number(value)
-    return top ? f.moneyAxis(value, currency, exponent, top) : amount(value, currency, exponent)
+    return top ? f.moneyAxis(value, currency, exponent, top) : f.figureMoney({ amount: value.toFixed(0), currency, exponent })
   }
-}
-
-/** Writes an amount in minor units. From 1,000 up, it is rounded to whole major units. */
-export function amount(minor: number, currency: string, exponent: number) {
-  const major = f.major(minor, exponent)
-  return f.moneyOf(major.toFixed(Math.abs(major) >= 1000 ? 0 : exponent), currency)
 }
 
 /** From this ratio on, "4 times" is easier to grasp than a percentage. */

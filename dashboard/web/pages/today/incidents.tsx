@@ -131,7 +131,7 @@ export function IncidentRow({ incident, day, chosen, onChange }: Props) {
 function Evidence({ incident, day }: { incident: api.Incident; day: Day }) {
   const { labels, errors, works, marks, since, ended_at: ended, decision } = incident
   const place = Object.entries(labels).map(([label, value]) => (
-    <bdi class="today-hit" title={label}>
+    <bdi class="today-hit">
       <Icon name={ICONS[label] ?? 'filter'} size="12" />
       {nameOf(label, value)}
     </bdi>
@@ -141,7 +141,7 @@ function Evidence({ incident, day }: { incident: api.Incident; day: Day }) {
       class="plain"
       href={ordersLink({ metric: 'payments_failed', where: { ...labels, decline_code }, from: since, to: ended })}
     >
-      <code>{decline_code}</code> on {plural(count, 'payment')}
+      {nameOf('decline_code', decline_code)} on {plural(count, 'payment')}
     </a>
   ))
   const more = works.length > MAX_NAMED ? ` and ${works.length - MAX_NAMED} more` : ''
@@ -188,7 +188,6 @@ function Cost({ loss, open }: { loss: api.IncidentLoss; open: boolean }) {
       </b>
       <span>{open ? 'lost so far' : 'lost'}</span>
       {open && perMinute > 0 && <span>{estimate(perMinute, loss.currency, loss.exponent)} more a minute</span>}
-      {open && <span>This estimate is revised, and can fall.</span>}
       {!!loss.missing?.length && <span>without {loss.missing.join(', ')}</span>}
     </div>
   )

@@ -2,7 +2,7 @@
 import type * as api from 'weir/api'
 import * as f from '../../format.js'
 import { Fragment, h } from '../../html.js'
-import { AsOf, Asked, Panel, State } from '../../parts.js'
+import { AsOf, Asked, Panel } from '../../parts.js'
 import { plural } from '../../say.js'
 import { exploreLink, ordersLink } from '../../links.js'
 import { coverageNote } from '../../shop.js'
@@ -10,7 +10,7 @@ import { SALES } from '../../ui/figures.js'
 import { AddToBoard } from '../../ui/metric/addtoboard.js'
 import { nameOf } from '../../ui/names.js'
 import { type Day, SUCCESS, earlierWord, isNamed, ordersOf, reportLink, soFar, timeOn } from './figures.js'
-import { type Totals, successTone, useEarlier, useMetric } from './figures.js'
+import { type Totals, knowsDay, successTone, useEarlier, useMetric } from './figures.js'
 
 const MAX_COUNTRIES = 6
 const MAX_METHODS = 4
@@ -26,6 +26,7 @@ export function Numbers({
   totals: Totals
   isAlarmed: boolean
 }) {
+  const hasNormal = Object.values(totals).some(row => row.normal)
   return (
     <Panel
       id="p-numbers"
@@ -48,14 +49,14 @@ export function Numbers({
                 <span class="sr">Figure</span>
               </th>
               <th class="r">{day.past ? f.day(day.start) : 'Today so far'}</th>
-              <th class="r">Normal</th>
-              <EarlierHeading day={day} daysBack={1} />
-              <EarlierHeading day={day} daysBack={7} />
+              {hasNormal && <th class="r" title="On the same weekday and hours in the past 8 weeks">Normal</th>}
+              {knowsDay(day, 1) && <EarlierHeading day={day} daysBack={1} />}
+              {knowsDay(day, 7) && <EarlierHeading day={day} daysBack={7} />}
             </tr>
           </thead>
           <tbody>
             {Object.values(totals).map(
-              row => row.isShown && <Row key={row.metric} of={row} day={day} isAlarmed={isAlarmed} />,
+              row => row.isShown && <Row key={row.metric} of={row} {...{ day, isAlarmed, hasNormal }} />,
             )}
           </tbody>
         </table>
@@ -65,7 +66,8 @@ export function Numbers({
 }
 
 /** A figure just below its range is usually chance. It is only marked with `isAlarmed`, when the headline agrees. */
-function Row({ of, day, isAlarmed }: { of: Totals[string]; day: Day; isAlarmed: boolean }) {
+function Row(props: { of: Totals[string]; day: Day; isAlarmed: boolean; hasNormal: boolean }) {
+  const { of, day, isAlarmed, hasNormal } = props
   const { metric, title, answer, text } = of
   const low = isAlarmed && of.isLow
   const note = coverageNote(answer)
@@ -75,7 +77,6 @@ function Row({ of, day, isAlarmed }: { of: Totals[string]; day: Day; isAlarmed: 
         <a class="plain" href={exploreLink({ metric, from: day.start, to: day.end })}>
           {title}
         </a>
-        <AddToBoard name={title} of={{ show: 'number', metric, range: 'today' }} />
         {note && <span class="sm muted block">{note}</span>}
       </td>
       <td class={'r today-now' + (low ? ' bad' : '')}>
@@ -84,9 +85,9 @@ function Row({ of, day, isAlarmed }: { of: Totals[string]; day: Day; isAlarmed: 
           {text}
         </a>
       </td>
-      <td class="r muted">{of.usual}</td>
-      <Earlier metric={metric} day={day} daysBack={1} />
-      <Earlier metric={metric} day={day} daysBack={7} />
+      {hasNormal && <td class="r muted">{of.usual}</td>}
+      {knowsDay(day, 1) && <Earlier metric={metric} day={day} daysBack={1} />}
+      {knowsDay(day, 7) && <Earlier metric={metric} day={day} daysBack={7} />}
     </tr>
   )
 }
@@ -148,6 +149,7 @@ export function Matrix({ day, incidents }: { day: Day; incidents: api.Incident[]
       </td>
     )
   }
+  if (answer && !series.length) return null
   return (
     <Panel
       id="p-matrix"
@@ -164,9 +166,6 @@ export function Matrix({ day, incidents }: { day: Day; incidents: api.Incident[]
       }
     >
       <Asked of={asked}>
-        {series.length === 0 ? (
-          <State icon="card" title={all.length ? 'No payment has a country and a method' : 'No payments yet'} />
-        ) : (
           <table class="today-matrix">
             <thead>
               <tr>
@@ -187,7 +186,6 @@ export function Matrix({ day, incidents }: { day: Day; incidents: api.Incident[]
               ))}
             </tbody>
           </table>
-        )}
       </Asked>
     </Panel>
   )

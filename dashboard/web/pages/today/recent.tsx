@@ -63,7 +63,15 @@ export function usePayments(after = 0) {
   }
 }
 
-export function Recent({ incidents }: { incidents: api.Incident[] }) {
+interface Props {
+  incidents: api.Incident[]
+  /** The page shows old data, so the panel waits for a new order. */
+  isPast: boolean
+  /** The shop reports declines. Otherwise, every success rate would be 100%. */
+  hasRates?: boolean
+}
+
+export function Recent({ incidents, isPast, hasRates }: Props) {
   const metric = shown(SALES)
   const [orders, sales, payments] = [useMinutes('orders'), useMinutes(metric), usePayments()]
   const counts = new Map(orders.series[0]?.points.map(p => [Date.parse(p.start), p.count]))
@@ -74,6 +82,7 @@ export function Recent({ incidents }: { incidents: api.Incident[] }) {
   const newest = minutes.slice(-5).map(t => counts.get(t) ?? 0)
   // A new outage has hardly moved the share of 30 minutes, which would still be green.
   const isFailing = (name: string) => incidents.some(i => i.kind === 'failing' && i.labels.method === name)
+  if (isPast && !total) return null
   return (
     <Panel
       id="p-recent"
@@ -82,7 +91,7 @@ export function Recent({ incidents }: { incidents: api.Incident[] }) {
       of={[sales.asked, payments.asked]}
       controls={
         <ul class="today-methods" aria-label="Payments that succeed">
-          {payments.methods.slice(0, MAX_METHODS).map(({ name, count, succeeded }) => (
+          {payments.methods.slice(0, hasRates ? MAX_METHODS : 0).map(({ name, count, succeeded }) => (
             <li
               key={name}
               class={'pill ' + (isFailing(name) ? 'bad' : successTone(succeeded / count))}
@@ -115,7 +124,7 @@ export function Recent({ incidents }: { incidents: api.Incident[] }) {
           </div>
           <div class="today-axis">
             <span>{f.clock(orders.first)}</span>
-            <span>{most ? `orders per minute, at most ${f.number(most)}` : 'no orders'}</span>
+            <span>Orders per minute</span>
             <span>{f.clock(minutes[RECENT - 1])}</span>
           </div>
         </div>

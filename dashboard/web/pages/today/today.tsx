@@ -7,23 +7,23 @@ import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
 import { undoLast, useKeys } from '../../notice.js'
 import { Asked, Panel, Skeleton, State } from '../../parts.js'
-import { route } from '../../router.js'
+import { route, set } from '../../router.js'
 import { catalogue, fresh, metricOf } from '../../store.js'
 import { Unchecked } from '../../ui/caveats.js'
 import { OrderFeed } from '../../ui/feed.js'
 import { hasCases, openIncidents } from '../../ui/inbox.js'
 import { Heading, IncidentItem, isOfConnection } from '../../ui/items.js'
 import { lazy } from '../../ui/lazy.js'
-import { AddToBoard } from '../../ui/metric/addtoboard.js'
+import { hasOrders } from '../../ui/noorders.js'
 import { hasRole } from '../../session.js'
-import { shop } from '../../shop.js'
 import { useHealth } from '../../ui/health.js'
 import { Staleness, Wall, isWall } from '../../ui/wall.js'
-import { OpenCases } from './cases.js'
 import { type Day, SUCCESS, useDay, useTotals } from './figures.js'
+import { Days } from './days.js'
 import { Recent } from './recent.js'
 import { useResolved } from './resolved.js'
 import { Sales } from './sales.js'
+import { DAYS, hasDays, startOfDays, useIsSmall } from './size.js'
 import { Verdict } from './verdict.js'
 
 const below = () => import('./below.js')
@@ -31,12 +31,14 @@ const IncidentRow = lazy(() => below().then(m => m.IncidentRow))
 const Earlier = lazy(() => below().then(m => m.Earlier))
 const Numbers = lazy(() => below().then(m => m.Numbers))
 const Matrix = lazy(() => below().then(m => m.Matrix))
+const OpenCases = lazy(() => import('./cases.js').then(m => m.OpenCases))
+const Business = lazy(() => import('./business.js').then(m => m.Business))
 const Setup = lazy(() => import('../../ui/settings/setup.js').then(m => m.Setup))
 
 /** How far back the normal ranges reach. */
 const NORMAL_DAYS = 56
-/** How many of the newest orders fit beside the charts. */
-const FEED = 10
+/** The most orders that can fit beside the charts. */
+const FEED = 14
 
 /** How much of a backlog is loaded, in percent. It is undefined if there is none. */
 const loaded = computed(() => (fresh.value as { loading?: number }).loading)
@@ -45,11 +47,12 @@ export function Today() {
   const day = useDay()
   const asked = openIncidents.value
   const resolved = useResolved(day)
+  const isSmall = useIsSmall(day)
   useKeys({ u: undoLast })
   const isLoading = day?.past && loaded.value != null // the page would race through the past days
   const ready = day && !isLoading && catalogue.value.overview.currency && (asked.data || asked.error) && resolved
-  const content = ready ? (
-    <Report day={day} list={asked.stale ? null : asked.data} resolved={resolved} reload={asked.reload} />
+  const content = ready && isSmall != null ? (
+    <Report day={day} isSmall={isSmall} list={asked.stale ? null : asked.data} resolved={resolved} reload={asked.reload} />
   ) : (
     <Wait />
   )
@@ -64,10 +67,10 @@ export function Today() {
 
 /** Stands in for the report until there are orders, and weir knows how far they reach. */
 function Wait() {
-  const isEmpty = loaded.value == null && !catalogue.value.overview.currency
+  const isEmpty = loaded.value == null && !hasOrders()
   const problems = openIncidents.value.data?.incidents.filter(isOfConnection) ?? []
   const connect = hasRole('admin') && (
-    <a class="btn" href="/connect">
+    <a class="btn pri" href="/connect">
       <Icon name="plug" />
       Import or connect your shop
     </a>
@@ -84,7 +87,6 @@ function Wait() {
           ))}
         </ul>
       )}
-      {!isWall() && hasRole('admin') && <Setup isEmpty={isEmpty} />}
       <section class="panel pad today-wait">
         {loaded.value != null ? (
           <State
@@ -95,21 +97,32 @@ function Wait() {
           >
             Today’s figures appear as soon as weir has caught up.
           </State>
-        ) : catalogue.value.overview.currency ? (
-          <Skeleton height={240} says="Finding the newest events" />
+        ) : !isEmpty ? (
+          <Skeleton height={240} />
         ) : (
           <State icon="inbox" title="Waiting for your first order" height={240} action={connect}>
-            Once orders arrive, this page tells you whether the shop is selling normally, and if not, where. Your past
-            orders, from a connection or an export, teach weir what’s normal from the start.
+See your sales as they happen, and whether they are normal. Connect Shopify, WooCommerce or Stripe, or start with a CSV or Excel export.
           </State>
         )}
       </section>
+      {!isWall() && isEmpty && hasRole('admin') && <Setup isEmpty />}
     </>
   )
 }
 
-function Report(props: { day: Day; list: api.IncidentList | null; resolved: api.Incident[]; reload: () => void }) {
+interface Props {
+  day: Day
+  isSmall: boolean
+  list: api.IncidentList | null
+  resolved: api.Incident[]
+  reload: () => void
+}
+
+function Report(props: Props) {
   const { day, list, resolved } = props
+  const chosen = route.value.params.get('show')
+  const byDay = hasDays(day) && (chosen ? chosen === 'days' : props.isSmall)
+  const start = byDay ? startOfDays(day) : day.start
   const open = list?.incidents ?? []
   const id = route.value.params.get('incident')
   const closed = id && !isWall() && !open.some(i => i.id === id)
@@ -125,14 +138,21 @@ function Report(props: { day: Day; list: api.IncidentList | null; resolved: api.
     </ul>
   )
   const { labels = [] } = metricOf(SUCCESS) ?? {}
-  const matrix = shop.value.payments && labels.includes('country') && labels.includes('method')
+  const matrix = totals[SUCCESS]?.isShown && labels.includes('country') && labels.includes('method')
   const allOrders = (
-    <>
-      <a class="link sm" href="/orders">
-        All orders
-      </a>
-      <AddToBoard name="Newest orders" of={{ show: 'orders', title: 'Newest orders' }} />
-    </>
+    <a class="link sm" href="/orders">
+      All orders
+    </a>
+  )
+  const period = hasDays(day) && startOfDays(day) < day.start && (
+    <div class="seg s" role="group" aria-label="Period">
+      <button aria-pressed={!byDay} onClick={() => set({ show: 'today' }, false)}>
+        {Date.now() < day.end ? 'Today' : f.day(day.start)}
+      </button>
+      <button aria-pressed={byDay} onClick={() => set({ show: 'days' }, false)}>
+        {DAYS} days
+      </button>
+    </div>
   )
   return (
     <>
@@ -147,37 +167,36 @@ function Report(props: { day: Day; list: api.IncidentList | null; resolved: api.
           <Heading title={day.past ? 'Latest day' : 'Right now'} />
         </>
       )}
-      <Verdict {...{ day, list, resolved, totals, trouble }} />
-      <div class="today-live">
+      <Verdict {...{ day, list, resolved, totals, trouble, byDay }}>{period}</Verdict>
+      <div class={'today-live' + (byDay ? ' by-day' : '')}>
         <div class="col">
-          <Sales day={day} totals={totals} incidents={open} />
-          {metricOf('orders') && <Recent incidents={open} />}
+          {byDay ? <Days {...{ day, start, totals }} incidents={open} /> : <Sales day={day} totals={totals} incidents={open} />}
+          {!byDay && metricOf('orders') && <Recent incidents={open} isPast={day.past} hasRates={totals[SUCCESS]?.isShown} />}
         </div>
         <div class="col">
           <Panel id="p-feed" title="Newest orders" span={12} controls={allOrders}>
-            <OrderFeed limit={FEED} />
+            <OrderFeed limit={FEED} fills />
           </Panel>
           {hasCases.value && <OpenCases />}
         </div>
       </div>
+      {!isWall() && open.length > 0 && (
+        <>
+          <Heading id="wrong" title="What’s wrong" />
+          {rows(open)}
+        </>
+      )}
+      {hasDays(day) && (byDay || !isWall()) && <Business day={day} start={start} />}
       {!isWall() && (
         <>
-          {open.length > 0 && (
-            <>
-              <Heading id="wrong" title="What’s wrong" note="biggest loss first" />
-              {rows(open)}
-            </>
-          )}
           {hasRole('admin') && <Setup isEmpty={false} />}
           <Earlier day={day} incidents={resolved.filter(i => i.id !== id)} />
-          <Heading
-            title={day.past ? f.day(day.start, true) : 'Today so far'}
-            note={`normal: the same weekday and hours in the past 8 weeks. Times are in ${f.zoneWord()}`}
-          />
-          <div class="grid">
-            <Numbers day={day} totals={totals} span={matrix ? 7 : 12} isAlarmed={list?.state === 'below_normal'} />
-            {matrix && <Matrix day={day} incidents={open} />}
-          </div>
+          {!byDay && (
+            <div class="grid">
+              <Numbers day={day} totals={totals} span={matrix ? 7 : 12} isAlarmed={list?.state === 'below_normal'} />
+              {matrix && <Matrix day={day} incidents={open} />}
+            </div>
+          )}
         </>
       )}
     </>

@@ -1,4 +1,5 @@
 // The answer to "Are we selling normally?": a state and one sentence. The evidence is behind a click.
+import { computed } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
 import type * as api from 'weir/api'
@@ -8,11 +9,12 @@ import { Fragment, h } from '../../html.js'
 import { Icon, Severity } from '../../icons.js'
 import { facts } from '../../range.js'
 import { prose, plural } from '../../say.js'
-import { openedAt } from '../../store.js'
+import { fresh, openedAt } from '../../store.js'
 import { ordersLink } from '../../links.js'
 import { hasRole } from '../../session.js'
 import { incidentLink, isOfConnection, totalLoss } from '../../ui/items.js'
 import { SALES, isUnpaid, shown } from '../../ui/figures.js'
+import { nameOf } from '../../ui/names.js'
 import { WallButton, isWall } from '../../ui/wall.js'
 import { shop } from '../../shop.js'
 import { endedBefore } from './resolved.js'
@@ -24,6 +26,8 @@ import { usePayments } from './recent.js'
 const MIN_FAILURES = 5
 /** Early in the day, a small shop's figures are too uneven to judge. */
 const MIN_ORDERS = 20
+
+const isLoading = computed(() => fresh.value.isLoading)
 
 interface Words {
   tone: 'good' | 'bad' | 'warn' | 'muted'
@@ -43,7 +47,12 @@ const REASONS = {
   unchecked: '',
 }
 
-const withError = (sentence: string, code?: string) => (isNamed(code) ? `${sentence}, mainly with ${code}` : sentence)
+function withError(sentence: string, code = '') {
+  if (!isNamed(code) || sentence.includes(' failing with ')) return sentence
+  const name = nameOf('decline_code', code)
+  const words = code.endsWith('_error') ? name.toLowerCase() + 's' : `“${name}”`
+  return `${sentence}, mainly with ${code === 'processor_error' ? 'errors at the processor' : words}`
+}
 
 const headlineOf = (i: api.Incident) => withError(i.title, i.kind === 'failing' ? i.errors?.[0]?.decline_code : '')
 
@@ -56,6 +65,10 @@ function judge({ list, day, resolved, totals }: Props, recent: ReturnType<typeof
     </a>
   )
   if (!list) return { ...unsure, state: 'Unknown', text: <>weir couldn’t check for incidents. See {operations}.</> }
+  if (list.state === 'behind' && isLoading.value) {
+    const text = 'weir says whether this is normal as soon as it has loaded the past weeks.'
+    return { tone: 'muted', icon: 'refresh', state: 'Loading history', headline: 'Your shop right now', text }
+  }
   if (list.state === 'behind' && (list.meta.lag_records > 0 || !day.past)) {
     const text = <>weir hasn’t checked all events yet, so these figures may still rise. See {operations}.</>
     return { ...unsure, icon: 'refresh', state: 'Catching up', text }
@@ -71,7 +84,8 @@ function judge({ list, day, resolved, totals }: Props, recent: ReturnType<typeof
   }
   if (shop.value.imports_only && !list.incidents.length) {
     const text = 'All orders are from imports. Once your shop is connected, weir says whether it is selling normally.'
-    return { tone: 'muted', icon: 'plug', state: 'No current data', headline: 'No live orders yet', text }
+    const last = Math.min(Date.parse(facts.value?.last_order ?? '') || day.now, day.now)
+    return { tone: 'muted', icon: 'plug', state: 'Imported', headline: `Your shop up to ${f.clock(last)} today`, text }
   }
   if (list.state === 'no_data' || day.past) {
     const text = <>Either the shop is down, or it can’t reach weir. See {operations}.</>
@@ -140,7 +154,7 @@ function judge({ list, day, resolved, totals }: Props, recent: ReturnType<typeof
     )
     return { tone: 'warn', icon: 'dn', state: 'Below normal', headline: `Orders are ${off}% below normal`, text }
   }
-  const lows = Object.values(totals).filter(one => one.isLow)
+  const lows = Object.values(totals).filter(one => one.isShown && one.isLow)
   const why = (one: Totals[string]) =>
     one.metric === SUCCESS
       ? REASONS[reason]
@@ -198,7 +212,7 @@ function OnlyHistory({ day }: { day: Day }) {
   const from = Math.max(f.startOfDay(openedAt()), f.startOfDay(day.start, -364))
   return (
     <>
-      That is the latest day with orders, so this page shows it instead of today.{' '}
+      That is the latest day with orders, so this page ends there.{' '}
       <a class="link" href={'/overview?' + query({ from: iso(Math.min(from, day.start)), to: iso(day.end) })}>
         See the history
       </a>
@@ -224,6 +238,10 @@ interface Props {
   totals: Totals
   /** The gravest reason why weir isn't working, if there is one. */
   trouble?: string
+  /** The page shows 30 days rather than one. */
+  byDay: boolean
+  /** The page's own controls. */
+  children?: ComponentChildren
 }
 
 export function Verdict(props: Props) {
@@ -246,12 +264,11 @@ export function Verdict(props: Props) {
       : {
           tone: list?.state === 'no_data' ? 'warn' : 'muted',
           icon: 'clock',
-          state: 'No current data',
+          state: shop.value.imports_only ? 'Imported' : 'No recent orders',
           headline:
             facts.value?.partial || !answer
               ? 'weir is still loading the latest orders'
-              : isUnpaid(answer)
-                ? `No order of ${date} is known to be paid`
+              : props.byDay || isUnpaid(answer) ? `Your shop up to ${date}`
                 : `${title} ${metric === SALES ? 'were' : 'was'} ${total} on ${date}`,
           text: facts.value?.partial ? 'This page may still move on to a later day.' : <OnlyHistory day={day} />,
         }
@@ -277,6 +294,7 @@ export function Verdict(props: Props) {
               <Icon name="down" size="12" />
             </button>
             <WallButton />
+{props.children}
           </div>
           <div class="today-details" hidden={!isOpen}>
             <p>{words.text}</p>

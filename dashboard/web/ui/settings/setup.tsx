@@ -6,12 +6,11 @@ import { sentenceOf } from '../../parts.js'
 import { ZoneAndCurrency } from './fields.js'
 import { type Settings, useSettings } from './settings.js'
 
+// An empty Home has one button that leads to both live orders and history, so those steps need no words.
 const STEPS = [
   {
     id: 'live',
     title: 'Live orders',
-    why: 'A key from WooCommerce, Shopify or Stripe also covers the next two steps. Adyen and Kafka work too.',
-    action: 'Connect your shop',
     href: '/connect',
   },
   {
@@ -24,8 +23,6 @@ const STEPS = [
   {
     id: 'history',
     title: 'Your history',
-    why: 'Past orders teach weir what’s normal. Without a connection, import them as a CSV or Excel file.',
-    action: 'Import orders',
     href: '/connect',
   },
   {
@@ -64,7 +61,6 @@ export function Setup({ isEmpty }: { isEmpty: boolean }) {
 
 function Steps({ settings, isEmpty }: { settings: Settings; isEmpty: boolean }) {
   const { setup } = settings.now!
-  const next = STEPS.find(step => !setup[step.id])
   const setHidden = (setup_hidden: boolean) => settings.send('PATCH', '', { setup_hidden })
   const hide = () =>
     setHidden(true).then(
@@ -98,13 +94,13 @@ function Steps({ settings, isEmpty }: { settings: Settings; isEmpty: boolean }) 
                 )}
                 {setup[step.id] && <span class="sr">: done</span>}
               </b>
-              {isEmpty && !setup[step.id] && (
+              {isEmpty && !setup[step.id] && 'why' in step && (
                 <>
                   <p class="muted">{step.why}</p>
                   {step.id === 'shop' ? (
-                    <ZoneAndCurrency settings={settings} isMinor={step !== next} />
+                    <ZoneAndCurrency settings={settings} isMinor />
                   ) : (
-                    <a class={step === next ? 'btn pri' : 'btn'} href={step.href}>
+                    <a class="btn" href={step.href}>
                       {step.action}
                     </a>
                   )}

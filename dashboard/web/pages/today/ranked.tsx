@@ -1,0 +1,27 @@
+// A short list of names and values, each with a bar for its size.
+import type { ComponentChildren } from 'preact'
+import { h } from '../../html.js'
+
+interface Row {
+  name: ComponentChildren
+  href: string
+  note?: string
+  text: string
+  size?: number
+}
+
+export function Ranked({ rows }: { rows: Row[] }) {
+  const most = Math.max(1, ...rows.map(row => row.size ?? 0))
+  return (
+    <ol class="today-ranked">
+      {rows.map(({ name, href, note, text, size = 0 }) => (
+        <li key={href}>
+          <a href={href}>
+            <i class="metric-bar" style={{ width: Math.max(0, (100 * size) / most) + '%' }} />
+            <bdi class="ell">{name}</bdi> <span class="sm muted">{note}</span> <b class="b">{text}</b>
+          </a>
+        </li>
+      ))}
+    </ol>
+  )
+}
