@@ -158,7 +158,7 @@ export function figures(context) {
       await page.click('.today-bridge')
       await shows(page, 'the report', text('.tile .d'), 'up 650.0% vs €50.00')
       await choose(page, '[aria-labelledby=p-chart]', 'Open in Explore')
-      await shows(page, 'Explore', text('.explore .metric-total'), /^€375\.00.*650\.0%€50\.00 in /)
+      await shows(page, 'Explore', text('.explore .metric-total'), /^€375\.00.*650\.0% vs €50\.00/)
     })
 
     // From here on, the day is over, and a refund and a cancellation of its orders have followed.

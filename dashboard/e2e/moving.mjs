@@ -40,6 +40,7 @@ const pages = today => ({
   '/explore?range=today': [SALES, [/Orders 2 /, /Orders 3 /], [/Refund rate 0\.0%/, /Refund rate 0\.6%/],
     [/Time to ship –/, /Time to ship \d+ min/]],
   '/explore/net_sales?range=1h&by=country': [[/€280\.00/, /€5,250\.00/], [/France €80\.00/, /France €5,080\.00/]],
+  '/explore/net_sales?range=today&by=country,method': [[/France €0\.00 €80\.00 €80/, /France €5,080\.00 €0\.00/]],
   ['/report?week=' + today]: [[/€300\.00 from 2 paid orders/, /€5,270\.00 from 3 paid orders/]],
   '/orders?range=1h': [[/2 orders.*worth €300\.00/, /3 orders.*worth €5,300\.00/], [null, /o-lamp Shipped/]],
   '/orders/o-desk': [[/Captured €200\.00 Paid/, /Captured €200\.00 Refunded €30\.00/]],

@@ -205,7 +205,9 @@ export function questions(at) {
       const rates = ranked(lines, l => l.name, own => valueOf(own.filter(isRefunded)) / valueOf(own))
       await tableIs('products', rates.slice(0, 5), percent, 4)
       await page.goto(shop.url + '/explore/product_sales?range=30d&where=refunded:true')
-      await shows(page, 'the note', text('.metric-caveats'), /Recent orders can still be refunded/)
+      await page.click(panel('chart') + ' [aria-haspopup=menu]')
+      await page.click(panel('chart') + ' :text("About these figures")')
+      await shows(page, 'the note', text('dialog[open]'), /Recent orders can still be refunded/)
     })
 
     question('Which paid orders haven’t shipped?', async () => {

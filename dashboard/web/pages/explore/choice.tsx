@@ -20,7 +20,7 @@ import { TOPICS, isDetail, topicOf } from '../../ui/topics.js'
 const QUESTIONS = [
   ['Sales by country', SALES, 'country'],
   ['Sales by payment method', SALES, 'method'],
-  ['Best products', 'product_sales', 'product'],
+  ['Best products', 'product_sales', 'base_product'],
   ['Best customers', SALES, 'customer'],
   ['Sales by seller', 'product_sales', 'seller_id'],
   ['Busiest hours', 'orders', 'hour_of_day'],

@@ -71,7 +71,7 @@ export const isLive = ({ metric, where }: Pick<View, 'metric' | 'where'>, by: st
 /** Picks the labels that usually locate a problem, leaving out those that have or are filtered to one value. */
 function usualBreakdown({ name, labels, factsOnly, table }: Metric, where: Filter[], uniform: string[]) {
   const usual =
-    table === 'items' ? ['product'] : name === 'dispute_rate' ? ['card_brand'] : ['region', 'channel', 'method']
+    table === 'items' ? ['base_product'] : name === 'dispute_rate' ? ['card_brand'] : ['region', 'channel', 'method']
   const isFree = (l: string) => l !== 'currency' && where.filter(([label]) => label === l).length !== 1
   const all = (factsOnly ? usual : labels).filter(isFree)
   const varied = all.filter(l => !uniform.includes(l))
