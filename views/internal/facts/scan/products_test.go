@@ -16,8 +16,8 @@ func TestVariantsAreOneProduct(t *testing.T) {
 			"currency":"EUR","total":"1","items":[{"product_id":"p%[1]d","name":%q,"quantity":1}]}`, i, name))
 	}
 	for text, want := range map[string]string{
-		"by=base_product": "Abba - Arrival 1; Abba - Gold Hits 1; Diary - 2026 1; Saga - 2 1; Shirt 5; Tea - Assam 2",
-		"by=product&where=base_product:Tea - Assam": "Tea - Assam - 1kg 1; Tea - Assam - 250 g 1",
+		"by=base_product": "Abba - Arrival 1, Abba - Gold Hits 1, Diary - 2026 1, Saga - 2 1, Shirt 5, Tea - Assam 2",
+		"by=product&where=base_product:Tea - Assam": "Tea - Assam - 1kg 1, Tea - Assam - 250 g 1",
 		"value=distinct(base_product)":              "6",
 	} {
 		q := must(queryOf(text))
