@@ -4,6 +4,8 @@ import { useState } from 'preact/hooks'
 import { html } from '../html.js'
 import { Icon, Severity } from '../icons.js'
 import { Asked, EntityLink, Meter, Pill, copy } from '../parts.js'
+import { shopName } from '../ui/known.js'
+import { OrderName } from '../ui/named.js'
 import { Graph } from './graph.js'
 import { query, useAsk, useLive } from '../api.js'
 import { present } from '../store.js'
@@ -135,7 +137,7 @@ function Context({ a }) {
     ${others.length > 0 && html`<div class="sect"><div class="row"><h2>Related matches</h2></div>
       <ul class="rel">${others.slice(0, 8).map(o => html`<li key=${o.id}><a href=${to('fraud', o.id)}>
           <${Severity} of=${o.severity} /><span class="ell">${o.title}</span>
-          <span class="sm muted ell">${short(entityOf(o.entity).id)}${o.shared_orders.length ? ', ' + plural(o.shared_orders.length, 'order') : ''}${o.status !== 'open' ? ', ' + STATUS[o.status][1].toLowerCase() : ''}${o.shadow ? ', shadow' : ''}</span></a></li>`)}</ul>
+          <span class="sm muted ell">${shopName(o.entity) || short(entityOf(o.entity).id)}${o.shared_orders.length ? ', ' + plural(o.shared_orders.length, 'order') : ''}${o.status !== 'open' ? ', ' + STATUS[o.status][1].toLowerCase() : ''}${o.shadow ? ', shadow' : ''}</span></a></li>`)}</ul>
       ${others.length > 8 && html`<p class="sm muted">and ${others.length - 8} more</p>`}</div>`}
     <${Timeline} a=${a} />
     <${Past} of=${past} />
@@ -159,7 +161,7 @@ const LONG = 10
 function Timeline({ a }) {
   const [all, showAll] = useState(false)
   const entries = new Map()
-  for (const e of cited(a)) entries.set(`${e.topic}/${e.partition}@${e.offset}`, { t: Date.parse(e.time), what: eventWord(e.type), more: e.order_id && html`<a class="link" href=${to('orders', e.order_id)}>${short(e.order_id)}</a>` })
+  for (const e of cited(a)) entries.set(`${e.topic}/${e.partition}@${e.offset}`, { t: Date.parse(e.time), what: eventWord(e.type), more: e.order_id && html`<a class="link" href=${to('orders', e.order_id)}><${OrderName} id=${e.order_id} /></a>` })
   const list = [...entries.values(), ...a.history.map(c => ({ t: Date.parse(c.time), bad: c.what === 'opened', strong: true, what: changeWord(c.what), more: [c.author, c.reason].filter(Boolean).join(' · ') }))].sort((x, y) => y.t - x.t)
   return html`<div class="sect"><div class="row"><h2>Timeline</h2><span class="sp"></span><span class="sm muted">${f.zoneWord()}</span></div>
     <ul class="tl">${list.slice(0, all ? list.length : LONG).map((e, i) => html`<li key=${i} class=${e.bad ? 'bad' : ''}>

@@ -37,12 +37,16 @@ export const LIMIT: Column<Row> = {
 }
 
 /** Draws nothing for a shop without disputes. It opens on the last whole month, because a few days say little. */
-export function DisputeRate({ span = 12 }: { span?: number }) {
+export function DisputeRate() {
   const { received, has } = useHas()
-  return received.data && has('disputes') ? <ByBrand span={span} /> : null
+  return received.data && has('disputes') ? (
+    <div class="grid" style={{ marginTop: 'var(--gap)' }}>
+      <ByBrand />
+    </div>
+  ) : null
 }
 
-function ByBrand({ span }: { span: number }) {
+function ByBrand() {
   const [first, last] = [facts.value!.first_order!, facts.value!.last_order!].map(Date.parse)
   const months = Array.from({ length: MONTHS }, (_, i) => f.startOfMonth(last, -i)).filter(
     start => f.startOfMonth(start, 1) > first,
@@ -82,7 +86,7 @@ function ByBrand({ span }: { span: number }) {
     <Panel
       id="p-disputes"
       title="Dispute rate"
-      span={span}
+      span={12}
       controls={choice}
       strip={<Warnings of={data?.warnings} />}
       about={['Each card network has its own formula, so your provider’s figure can differ.']}

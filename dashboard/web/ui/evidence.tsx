@@ -5,6 +5,7 @@ import { Fragment, h } from '../html.js'
 import { EntityLink } from '../parts.js'
 import { to } from '../router.js'
 import { eventWord, short } from '../say.js'
+import { shopName } from './known.js'
 import { nameOf } from './names.js'
 
 /** Returns a card's name. Roles that see masks get a mask for its last digits too, which isn't worth showing. */
@@ -50,7 +51,7 @@ function Row({ e }: { e: api.EvidenceEvent }) {
           <a
             class="link evidence-event"
             href={`${to('orders', e.order_id)}?event=${encodeURIComponent(place)}`}
-            title={'Order ' + e.order_id}
+            title={'Order ' + (shopName('order:' + e.order_id) || e.order_id)}
           >
             {eventWord(e.type)}
           </a>

@@ -8,12 +8,15 @@ import { AsOf, Asked, Pill, Spark, State } from '../../parts.js'
 import { route, set, to } from '../../router.js'
 import { RULE_STATE, plural, sentence } from '../../say.js'
 import { hasRole } from '../../session.js'
+import { lazy } from '../../ui/lazy.js'
 import { Advice, Amount, Precision, needsChange } from '../../ui/ledger/figures.js'
 import { SearchField } from '../../ui/search.js'
 import { RuleAction } from './action.js'
 import { Coverage, Sees, Warnings, useCoverage } from './coverage.js'
 import { Jumps, LedgerOfAll, useLedger } from './ledger.js'
 import { Noise } from './noise.js'
+
+const DisputeRate = lazy<object>(() => import('../../ui/disputes.js').then(m => m.DisputeRate))
 
 const HOUR = 3600e3
 
@@ -122,6 +125,7 @@ export function RuleList() {
           </div>
         )}
       </section>
+      <DisputeRate />
       {params.has('coverage') && <Coverage of={coverage} onClose={() => set({ coverage: '' })} />}
     </main>
   )

@@ -112,16 +112,17 @@ async function scan(text: string, signal: AbortSignal): Promise<Item[]> {
   const rows = async (table: string, label: string, value: string, more = {}): Promise<api.FactRow[]> =>
     (await ask(`/v1/facts/${table}?` + query({ where: written([[label, value]]), ...more }), { signal })).body.rows
   const best = (by: string, value: string) => ({ by, value: 'n=' + value, sort: '-n', limit: EACH })
-  const products = (label: string) => rows('items', label, text, best('product_id,product', 'sum(quantity)'))
+  const products = (label: string, by: string) => rows('items', label, text, best(by, 'sum(quantity)'))
   const amount = amountIn(text)
   const [totals, named, numbered, coupons] = await Promise.all([
     amount ? rows('orders', 'total', amount) : [],
-    products('product~'),
-    products('product_id~'),
+    products('product~', 'base_product'),
+    products('product_id~', 'product_id,product'),
     rows('orders', 'coupon~', text, best('coupon', 'count')),
   ])
   const orders = totals.reduce((n, row) => n + Number(row.values.count), 0)
-  const byId = new Map([...named, ...numbered].map(row => [row.labels.product_id + row.labels.product, row]))
+  // A product without a name, or with only one id, would be found twice.
+  const unnumbered = named.filter(row => !numbered.some(other => other.labels.product === row.labels.base_product))
   return [
     ...(orders
       ? [
@@ -134,20 +135,22 @@ async function scan(text: string, signal: AbortSignal): Promise<Item[]> {
           },
         ]
       : []),
-    ...[...byId.values()].slice(0, EACH).map(({ labels: { product_id: id, product }, values }) => ({
-      group: 'Products',
-      icon: 'box',
-      name: product,
-      detail: id === product || id === '(none)' ? '' : id,
-      aside: plural(Number(values.n), 'unit'),
-      href:
-        '/explore/product_sales?' +
-        query({
-          range: 'all',
-          where: written([id === '(none)' ? ['product', product] : ['product_id', id]]),
-          by: 'region',
-        }),
-    })),
+    ...[...unnumbered, ...numbered]
+      .slice(0, EACH)
+      .map(({ labels: { product_id: id, product, base_product: base }, values }) => ({
+        group: 'Products',
+        icon: 'box',
+        name: base ?? product,
+        detail: id === product ? '' : id,
+        aside: plural(Number(values.n), 'unit'),
+        href:
+          '/explore/product_sales?' +
+          query({
+            range: 'all',
+            where: written([base ? ['base_product', base] : ['product_id', id]]),
+            by: base ? 'product' : 'region',
+          }),
+      })),
     ...coupons.map(({ labels: { coupon }, values }) => ({
       group: 'Coupons',
       icon: 'flag',
