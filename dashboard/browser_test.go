@@ -199,7 +199,7 @@ func TestBrowserShowsAnEmptyShop(t *testing.T) {
 	p.visit(s.url + "/overview")
 	p.until("only an import", `document.querySelector('.fresh')?.textContent`, "Imported data· no live orders")
 	p.visit(s.url + "/")
-	p.until("its Home", `document.querySelector('h1')?.textContent`, "No live orders yet")
+	p.until("its Home", `document.querySelector('.today-state')?.textContent`, "Imported")
 	s.Imported(&table.Imports{ImportedToMs: now.UnixMilli(), LiveMs: now.UnixMilli()})
 	p.until("a live event", `document.querySelector('h1').textContent`, "Everything is normal")
 }

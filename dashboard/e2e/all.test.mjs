@@ -32,6 +32,7 @@ import { reports } from './reports.mjs'
 import { risk } from './risk.mjs'
 import { setup } from './setup.mjs'
 import { Shop } from './shop.mjs'
+import { smallShop } from './smallshop.mjs'
 import { storybook } from './storybook.mjs'
 import { today } from './today.mjs'
 import { work } from './work.mjs'
@@ -58,7 +59,7 @@ describe('the dashboard', { concurrency: true }, () => {
   })
   // Each of the other tests starts its own weir.
   describe('on new shops', { concurrency: 1 }, () =>
-    void inOrder(setup, connections, reports, figures, home, storybook))
+    void inOrder(setup, connections, reports, figures, home, smallShop, storybook))
   describe('on imported and replayed orders', { concurrency: 1 }, () => void inOrder(importing, risk, questions, learn))
   describe('on the demo and a long history', { concurrency: 1 }, () => void inOrder(demo, hour, history, moving))
 })

@@ -64,7 +64,7 @@ export function connections(at) {
     await page.fill('input[name=name]', 'Ann')
     await page.click('text=Create my access')
     await page.click('text=Continue')
-    await page.click('.setup li:first-child >> text=Connect your shop')
+    await page.click('text=Import or connect your shop')
 
     await page.click('[aria-label="Connect WooCommerce"]')
     await page.fill('dialog [name=url]', store.url + '/wp-admin/admin.php')

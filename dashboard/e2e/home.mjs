@@ -5,12 +5,13 @@ import { accessible, agrees, close, fits, openIn, profile, shows, text } from '.
 import { Shop } from './shop.mjs'
 
 // It is about noon in the shop, so that the day doesn't end during the test.
-const BEHIND_UTC = new Date().getUTCHours() - 12, ZONE = `Etc/GMT${BEHIND_UTC < 0 ? '' : '+'}${BEHIND_UTC}`
-const all = (selector, what = 'textContent') =>
+const BEHIND_UTC = new Date().getUTCHours() - 12
+export const ZONE = `Etc/GMT${BEHIND_UTC < 0 ? '' : '+'}${BEHIND_UTC}`
+export const all = (selector, what = 'textContent') =>
   `[...document.querySelectorAll('${selector}')].map(e => e.${what}).join('; ')`
-const ORDERS = all('[aria-labelledby=p-feed] .mono'), SALES = text('.today-lead dd')
+const ORDERS = all('.feed-number'), SALES = text('.today-lead dd')
 
-const event = (type, order_id, secondsAgo, fields) => JSON.stringify({ id: `${type}-${order_id}`, type, order_id,
+export const event = (type, order_id, secondsAgo, fields) => JSON.stringify({ id: `${type}-${order_id}`, type, order_id,
   time: new Date(Date.now() - secondsAgo * 1000).toISOString(), currency: 'EUR', ...fields })
 const order = (id, secondsAgo, total, payment = { method: 'paypal' }) => [
   event('order.created', id, secondsAgo, { customer_id: 'c-' + id, country: 'FR', total }),
@@ -26,10 +27,10 @@ export function home(at) {
     t.after(() => Promise.all([tabs.close(), shop.close()]))
     await shop.send([...order('week', 7 * 86400 + 3600, 80), ...order('early', 3600, 60),
       ...order('first', 120, 40, {})])
-    const page = await openIn(tabs, shop.url), wall = await openIn(tabs, shop.url + '/?wall=1')
+    const page = await openIn(tabs, shop.url + '/?show=today'), wall = await openIn(tabs, page.url() + '&wall=1')
     await wall.setViewportSize({ width: 1920, height: 1080 })
     await shows(page, 'Sales', SALES, '€100.00')
-    await shows(page, 'last week', text('.today-change'), /^\+25\.0% vs €80\.00 last \w+day at this time$/)
+    await shows(page, 'last week', text('.today-change'), /^up 25\.0%.* vs €80\.00 last \w+day at this time$/)
     await shows(page, 'the past 30 minutes', text('.today-recent p'), '1 order€40.00 in sales')
     await shows(page, 'the orders', ORDERS, 'first; early; week')
 
@@ -40,7 +41,7 @@ export function home(at) {
     for (const one of [page, wall]) {
       await shows(one, 'Sales', SALES, '€530.00')
       await shows(one, 'the past 30 minutes', text('.today-recent a'), '8 orders')
-      await shows(one, 'the verdict', text('h1'), /, mainly with processor_error$/)
+      await shows(one, 'the verdict', text('h1'), /, mainly with errors at the processor$/)
       assert.equal(await one.locator('.today-state.good').count(), 0)
       await shows(one, 'the methods', all('.today-methods li'), 'Card 0%; PayPal 100%')
       assert.equal(await one.evaluate(all('.today-methods li', 'className')), 'pill bad; pill good')
@@ -50,7 +51,7 @@ export function home(at) {
     await shows(page, 'the refunds', all('.feed .pill'), 'Partly refunded; Refunded; Paid')
     assert.equal(await page.evaluate(ORDERS), 'first; early; week', 'rows under the pointer')
     await page.mouse.move(0, 0)
-    await shows(page, 'the new orders', all('[aria-labelledby=p-feed] .arrived .mono'), 'big; f6; f5; f4; f3; f2; f1')
+    await shows(page, 'the new orders', all('.arrived .feed-number'), 'big; f6; f5; f4; f3; f2; f1')
 
     const isOnScreen = `document.querySelector('.today-live').getBoundingClientRect().bottom <= innerHeight`
     await shows(page, 'that the first screen has it all', isOnScreen, true)

@@ -11,8 +11,9 @@ const written = (page, expression) => page.evaluate(`import('/format.js').then(f
 const RIGHT = {
   async today(page, shop) {
     await agrees(page, 'the newest orders',
-      `[...document.querySelectorAll('.feed .mono')].map(e => e.textContent).join()`,
-      async () => (await shop.get('/v1/orders?limit=10')).orders.map(o => o.number || o.id).join())
+      `[...document.querySelectorAll('.feed-number')].map(e => e.textContent).join()`,
+      async () => (await shop.get('/v1/orders?limit=' + Math.max(5, await page.locator('.feed-number').count())))
+        .orders.map(o => o.number || o.id).join())
     await agrees(page, 'the newest cases', `[...document.querySelectorAll('.today-cases a')].map(a => a.title).join()`,
       async () => (await shop.get('/v1/cases?status=open&sort=newest&limit=3')).cases.map(c => c.sentence).join())
   },

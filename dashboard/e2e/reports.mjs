@@ -41,7 +41,7 @@ export function reports(at) {
     assert.doesNotMatch(await page.content(), /kim/)
 
     await page.click('.brand')
-    await shows(page, 'Home', text('h1'), /^Order value was /)
+    await shows(page, 'Home', text('.today-lead dt'), /^Order value · /)
     page.wrong = page.wrong.filter(line => !/\b403\b/.test(line))
     await close(page)
   })

@@ -70,7 +70,7 @@ export function setup(at) {
     await page.click('.setup button:has-text("Save")')
     await shows(page, 'the steps', progress, '1 of 4 done')
 
-    await page.click('.setup >> text=Import orders')
+    await page.click('text=Import or connect your shop')
     await page.waitForSelector('[aria-label="Connect Shopify"]')
     await page.setInputFiles('.connect-drop input', { name: 'orders.csv', mimeType: 'text/csv', buffer: Buffer.from(EXPORT) })
     await page.click('text=Import 3 orders')

@@ -25,7 +25,7 @@ export async function verdictToOrders(page, url) {
   // That list has every failed payment in the slice, including ordinary declines. A code's link has only its own.
   const code = outage.errors[0].decline_code
   await page.goBack()
-  await page.click(`.today-evidence a:has(code:text-is("${code}"))`)
+  await page.click(`.today-evidence a[href*="${code}"]`)
   await page.click('main tbody a[href^="/orders/"]')
   await shows(page, 'the order', text('main'), new RegExp(code.replaceAll('_', '.'), 'i'))
 }
@@ -49,7 +49,7 @@ export function today(at) {
       (await shop.get('/v1/metrics/orders?window=all&' + day)).series[0].points[0].count.toLocaleString('en-GB'))
     await agrees(page, 'the orders in their list', text(orders), async () =>
       (await shop.get('/v1' + await page.getAttribute(orders, 'href'))).total.toLocaleString('en-GB'))
-    await shows(page, 'the past 30 minutes', text('.today-recent a'), '0 orders')
+    assert.equal(await page.locator('.today-recent').count(), 0, 'the past 30 minutes of old data')
 
     // Just after an import, the newest order can be a day ahead of event time.
     await mock(page, '**/v1/facts', async route =>
@@ -73,7 +73,7 @@ export function today(at) {
     })
     await page.clock.setSystemTime(new Date((await shop.get('/v1/metrics')).meta.watermark))
     const ended = failed => [{ ...OUTAGE, status: 'resolved', ended_at: '2026-03-03T10:26:00Z', actual: { failed } }]
-    const unexplained = /^Needs attention ?Unusually many payments failed today, mainly with processor_error/
+    const unexplained = /^Needs attention ?Unusually many payments failed today, mainly with errors at the processor/
     for (const [explained_by, incidents, want] of [
       ['neither', [], unexplained],
       ['neither', ended(7), unexplained],
@@ -102,7 +102,7 @@ export function today(at) {
     })
     await page.goto(shop.url + '/')
     await shows(page, 'the evidence', `[...document.querySelectorAll('.today-evidence dd')].map(e => e.textContent).join('; ')`,
-      'GermanyCard; gateway_error on 7 payments; PayPal in Germany; ◆ <b>Checkout</b> 4.12 at 09:58')
+      'GermanyCard; Gateway error on 7 payments; PayPal in Germany; ◆ <b>Checkout</b> 4.12 at 09:58')
     await shows(page, 'the cost', text('.today-cost b'), 'about €8,400')
     assert.deepEqual(await accessible(page, 'an incident'), [])
     await page.click('text=Not a problem')

@@ -92,7 +92,7 @@ export function IncidentItem({ of: i }: { of: api.Incident }) {
       severity={isOpen && i.severity}
       title={i.title}
       href={isOpen && isOfConnection(i) && hasRole('admin') ? '/connect' : incidentLink(i)}
-      text={(isOpen ? '' : `${f.day(since, true)} · ${state} · `) + prose(i.summary)}
+      text={(isOpen ? '' : `${f.day(since, true)} · ${state} · `) + summaryOf(i)}
       figure={
         lost && (
           <>
@@ -172,3 +172,7 @@ export function IncidentHistory({ monitor }: { monitor?: string }) {
     </section>
   )
 }
+
+/** Returns an incident's figures. Once it is over, a monitor's last reading is no longer of the past minutes. */
+export const summaryOf = (i: api.Incident) =>
+  prose(i.ended_at ? i.summary.replace(' in the past ', ' over ') : i.summary)

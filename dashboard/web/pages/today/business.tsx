@@ -8,7 +8,6 @@ import { Asked, Panel } from '../../parts.js'
 import { to } from '../../router.js'
 import { plural } from '../../say.js'
 import { shop } from '../../shop.js'
-import { totalOf } from '../../ui/feed.js'
 import { shown } from '../../ui/figures.js'
 import { lazy } from '../../ui/lazy.js'
 import { type Day, iso, isNamed, useMetric, useSends, writer } from './figures.js'
@@ -78,8 +77,7 @@ function ToShip() {
   const rows = (list?.orders ?? []).map(o => ({
     name: `${o.number || o.id} ${o.product ?? ''}`,
     href: to('orders', o.id),
-    note: o.created_at ? f.day(Date.parse(o.created_at)) : '',
-    text: totalOf(o),
+    note: o.created_at ? f.newDay(Date.parse(o.created_at), Date.now()) || 'today' : '',
   }))
   return (
     <Panel id="p-ship" title="To ship" what={rows.length > 1 ? 'oldest first' : ''} controls={rows.length > 0 && all}>

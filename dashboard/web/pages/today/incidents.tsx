@@ -7,9 +7,9 @@ import { Icon, Severity } from '../../icons.js'
 import { tell, who } from '../../notice.js'
 import { Dialog, sentenceOf } from '../../parts.js'
 import { to } from '../../router.js'
-import { plural, prose } from '../../say.js'
+import { plural } from '../../say.js'
 import { AlertMe } from '../../ui/metric/alertme.js'
-import { estimate, isOfConnection } from '../../ui/items.js'
+import { estimate, isOfConnection, summaryOf } from '../../ui/items.js'
 import { exploreLink, ordersLink } from '../../links.js'
 import { hasRole } from '../../session.js'
 import { IncidentChart, isCharted } from './charts.js'
@@ -72,7 +72,7 @@ export function IncidentRow({ incident, day, chosen, onChange }: Props) {
             </a>
           )}
         </h3>
-        <p>{prose(incident.summary)}</p>
+        <p>{summaryOf(incident)}</p>
         <Evidence incident={incident} day={day} />
         <div class="today-actions">
           {incident.orders && (

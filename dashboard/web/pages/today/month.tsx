@@ -39,7 +39,7 @@ export function Month({ day }: { day: Day }) {
     return { name: monthName(start), href: reportLink({ start, end }), note, size, text: writer(earlier.answer)(size) }
   })
   const button = hasRole('analyst') && goals.data && (
-    <button class="btn s ghost link" aria-haspopup="dialog" onClick={() => setOpen(true)}>
+    <button class="btn s ghost" aria-haspopup="dialog" onClick={() => setOpen(true)}>
       {hasGoal ? 'Change goal' : 'Set a goal'}
     </button>
   )

@@ -1,12 +1,11 @@
 // A short list of names and values, each with a bar for its size.
-import type { ComponentChildren } from 'preact'
 import { h } from '../../html.js'
 
 interface Row {
-  name: ComponentChildren
+  name: string
   href: string
   note?: string
-  text: string
+  text?: string
   size?: number
 }
 
@@ -18,7 +17,7 @@ export function Ranked({ rows }: { rows: Row[] }) {
         <li key={href}>
           <a href={href}>
             <i class="metric-bar" style={{ width: Math.max(0, (100 * size) / most) + '%' }} />
-            <bdi class="ell">{name}</bdi> <span class="sm muted">{note}</span> <b class="b">{text}</b>
+            <bdi class="ell" title={name}>{name}</bdi> <span class="sm muted">{note}</span> {text && <b class="b">{text}</b>}
           </a>
         </li>
       ))}

@@ -119,9 +119,9 @@ interface Props {
 }
 
 function Report(props: Props) {
-  const { day, list, resolved } = props
+  const { day, list, resolved, isSmall } = props
   const chosen = route.value.params.get('show')
-  const byDay = hasDays(day) && (chosen ? chosen === 'days' : props.isSmall)
+  const byDay = hasDays(day) && (chosen ? chosen === 'days' : isSmall)
   const start = byDay ? startOfDays(day) : day.start
   const open = list?.incidents ?? []
   const id = route.value.params.get('incident')
@@ -167,7 +167,7 @@ function Report(props: Props) {
           <Heading title={day.past ? 'Latest day' : 'Right now'} />
         </>
       )}
-      <Verdict {...{ day, list, resolved, totals, trouble, byDay }}>{period}</Verdict>
+      <Verdict {...{ day, list, resolved, totals, trouble, byDay, isSmall }}>{period}</Verdict>
       <div class={'today-live' + (byDay ? ' by-day' : '')}>
         <div class="col">
           {byDay ? <Days {...{ day, start, totals }} incidents={open} /> : <Sales day={day} totals={totals} incidents={open} />}

@@ -18,7 +18,7 @@ import { nameOf } from '../../ui/names.js'
 import { WallButton, isWall } from '../../ui/wall.js'
 import { shop } from '../../shop.js'
 import { endedBefore } from './resolved.js'
-import { type Day, HOUR, MANY_TIMES, SUCCESS, type Totals, isNamed, iso, weekdayOf } from './figures.js'
+import { type Day, HOUR, MANY_TIMES, SUCCESS, type Totals, isNamed, iso, timeOn, weekdayOf } from './figures.js'
 import { isBeyondChance, reasonForFailures } from './reasons.js'
 import { usePayments } from './recent.js'
 
@@ -57,7 +57,7 @@ function withError(sentence: string, code = '') {
 const headlineOf = (i: api.Incident) => withError(i.title, i.kind === 'failing' ? i.errors?.[0]?.decline_code : '')
 
 /** Puts today's state into words. */
-function judge({ list, day, resolved, totals }: Props, recent: ReturnType<typeof usePayments>): Words {
+function judge({ list, day, resolved, totals, isSmall }: Props, recent: ReturnType<typeof usePayments>): Words {
   const unsure = { tone: 'warn', icon: 'off', headline: 'We can’t tell right now' } as const
   const operations = (
     <a class="link" href="/operations">
@@ -82,10 +82,14 @@ function judge({ list, day, resolved, totals }: Props, recent: ReturnType<typeof
     const tone = worst === problem ? 'warn' : 'bad'
     return { tone, icon: 'warn', state: 'Needs attention', headline: headlineOf(worst), text, incident: worst }
   }
+  const last = Math.min(Date.parse(facts.value?.last_order ?? '') || day.now, day.now)
   if (shop.value.imports_only && !list.incidents.length) {
     const text = 'All orders are from imports. Once your shop is connected, weir says whether it is selling normally.'
-    const last = Math.min(Date.parse(facts.value?.last_order ?? '') || day.now, day.now)
     return { tone: 'muted', icon: 'plug', state: 'Imported', headline: `Your shop up to ${f.clock(last)} today`, text }
+  }
+  if (isSmall && day.past && list.state !== 'no_data' && !list.incidents.length) {
+    const text = 'In a shop of this size, some hours without an order prove nothing.'
+    return { tone: 'muted', icon: 'clock', state: 'Quiet', headline: `No orders since ${timeOn(day, last)}`, text }
   }
   if (list.state === 'no_data' || day.past) {
     const text = <>Either the shop is down, or it can’t reach weir. See {operations}.</>
@@ -240,6 +244,7 @@ interface Props {
   trouble?: string
   /** The page shows 30 days rather than one. */
   byDay: boolean
+  isSmall: boolean
   /** The page's own controls. */
   children?: ComponentChildren
 }
