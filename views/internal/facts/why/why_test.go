@@ -177,10 +177,10 @@ var plants = []struct {
 }{
 	{"revenue", func(r *rand.Rand, o order) []order { return []order{o}[:r.IntN(2)] }},
 	{"orders", func(r *rand.Rand, o order) []order { return []order{o, o}[:1+r.IntN(2)] }},
-	{"net_sales", func(_ *rand.Rand, o order) []order { return []order{{o.labels, o.cents * 8 / 5, o.declined}} }},
-	{"aov", func(_ *rand.Rand, o order) []order { return []order{{o.labels, o.cents * 3 / 5, o.declined}} }},
+	{"net_sales", func(_ *rand.Rand, o order) []order { return []order{{o.labels, o.cents * 8 / 5, o.declined, false}} }},
+	{"aov", func(_ *rand.Rand, o order) []order { return []order{{o.labels, o.cents * 3 / 5, o.declined, false}} }},
 	{"payment_success_rate", func(r *rand.Rand, o order) []order {
-		return []order{{o.labels, o.cents, o.declined || r.IntN(5) == 0}}
+		return []order{{o.labels, o.cents, o.declined || r.IntN(5) == 0, false}}
 	}},
 }
 
