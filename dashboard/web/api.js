@@ -26,7 +26,7 @@ export function useLive(path, { version = '', ...options } = {}) {
   own.question = questionOf(path)
   const { state } = own
   useEffect(() => path == null ? undefined : followRoute(path, now => {
-    Object.assign(state, now, { data: now.data ?? (now.error ? null : state.data) })
+    Object.assign(state, now, { data: now.data ?? (now.error || now.loading ? null : state.data) })
     redraw()
   }, options), [state])
   useEffect(() => {

@@ -3,6 +3,7 @@
 import { batch, signal } from '@preact/signals'
 import { at } from './base.js'
 import { connect } from './live.js'
+import { withPlainWarnings } from './notes.js'
 import { paused } from './paused.js'
 import { ask, isTransient } from './request.js'
 
@@ -16,6 +17,8 @@ export interface Followed {
   error: Body
   /** The data can't be refreshed, because the route fails or the connection is lost. */
   stale: boolean
+  /** The server is still filling its store. `data` is then the last complete response, or null. */
+  loading: boolean
   /** Null while the data is current. Otherwise, the server's time at which it last was. */
   asOf: number | null
   /** Requests the route at once. Call it after the user has changed something. */
@@ -31,6 +34,8 @@ export interface Options {
   pushOnly?: boolean
   /** The route has no figures, so the header stays green while it is behind. */
   minor?: boolean
+  /** No page can be drawn without the route, so an incomplete response is better than none. */
+  essential?: boolean
 }
 
 export const NOT_LOADED: Followed = {
@@ -38,6 +43,7 @@ export const NOT_LOADED: Followed = {
   etag: '',
   error: null,
   stale: false,
+  loading: false,
   asOf: null,
   reload: async () => {},
   show() {},
@@ -52,11 +58,15 @@ const SLOW_MS = 2000
 const IN_FLIGHT_MS = 1000
 /** By then the server has refreshed a subscription, so its body is right even if it hasn't changed. */
 const SETTLED_MS = 6000
+/** How long complete data stands in while the server loads. It may have an id that has been erased since. */
+const HELD_MS = 600e3
 
-/** The time of the oldest data on the page that isn't current, or null. */
+/** The time of the newest data on the page that isn't current, or null. Older data has a badge of its own. */
 export const behindSince = signal<number | null>(null)
 /** Whether a route is overdue or has failed, and has no data to show. */
 export const missing = signal<'' | 'overdue' | 'failed'>('')
+/** Whether the page waits for a store that the server is filling. */
+export const filling = signal(false)
 /** Changes every few seconds while the page is being updated. */
 export const clock = signal(0)
 
@@ -65,6 +75,8 @@ let live: ReturnType<typeof connect> | undefined
 let connection = 'connecting'
 let skew = 0 // the server's clock minus ours
 let visibleAt = document.hidden ? 0 : Date.now()
+
+export const serverNow = () => Date.now() + skew
 
 const isAwake = () => !paused.peek() && (!document.hidden || Date.now() - visibleAt < GRACE_MS)
 
@@ -81,6 +93,8 @@ class Route {
   superseded: unknown
   /** When the content was last known to be current. */
   currentAt = Date.now()
+  /** The last data that wasn't from a store that is being filled, and the server's time at which it was current. */
+  complete: { data: Body; at: number } | null = null
 
   constructor(
     readonly path: string,
@@ -160,6 +174,20 @@ class Route {
       this.fail(Object.assign(new Error(problem.detail), { status: problem.status, problem }))
   }
 
+  /** Returns what stands in for a response from a store that is being filled. */
+  held(now: number) {
+    const { data, at = 0 } = this.complete ?? {}
+    if (now - at < HELD_MS) return { data, asOf: now - at > GRACE_MS ? at : null }
+    return { data: this.options.essential ? this.content.data : null, asOf: null }
+  }
+
+  /** Reports whether the data is about a period that had ended when it was read. New orders don't outdate it. */
+  isClosed() {
+    const meta = this.content.data?.meta
+    const end = new URLSearchParams(this.path.split('?')[1]).get('to') ?? ''
+    return /^\d{4}/.test(end) && !meta?.partial && Date.parse(end) <= Date.parse(meta?.watermark)
+  }
+
   update(now: number) {
     const isFirstRequest = this.pending && !this.sub && now - this.requestedAt < SLOW_MS
     this.subscribe(!!live && isAwake() && !isFirstRequest)
@@ -174,7 +202,12 @@ class Route {
     const ownAsOf = isLate ? Math.floor((this.currentAt + skew) / 60e3) * 60e3 : null
     const asOf = (isTaken && data ? sub.asOf : null) ?? ownAsOf
     const isLost = isLate && (connection === 'reconnecting' || connection === 'offline')
-    const next = { ...this.content, asOf, stale: !!data && !!(error || isLost) }
+    const loading = (data?.meta ?? data)?.loading === true
+    const next = { ...this.content, asOf, loading, stale: !!data && !!(error || isLost) }
+    if (loading) Object.assign(next, this.held(now + skew))
+    else this.complete = data && { data, at: asOf ?? now + skew }
+    if (!next.stale && !loading && this.isClosed()) next.asOf = null
+    next.data = withPlainWarnings(next.data)
     if (Object.entries(next).every(([key, value]) => this.state[key as keyof Followed] === value)) return
     this.state = { ...this.state, ...next }
     for (const listener of [...this.listeners]) {
@@ -197,7 +230,8 @@ function update(some: Iterable<Route> = routes.values()) {
     const states = [...routes.values()].filter(route => !route.options.minor).map(route => route.state)
     const times = states.flatMap(({ data, asOf }) => (data && asOf != null ? asOf : []))
     const empty = states.filter(({ data }) => !data)
-    behindSince.value = times.length ? Math.min(...times) : null
+    behindSince.value = times.length ? Math.max(...times) : null
+    filling.value = states.some(({ loading, data, asOf }) => loading && (!data || asOf != null))
     // 503 also means that a feature is switched off. Where a page depends on it, Asked reports the failure.
     const hasFailed = empty.some(({ error }) => isTransient(error) && error.status !== 503)
     missing.value = hasFailed ? 'failed' : empty.some(({ asOf }) => asOf != null) ? 'overdue' : ''

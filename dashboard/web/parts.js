@@ -4,28 +4,26 @@ import { Icon } from './icons.js'
 import { signal } from '@preact/signals'
 import { createContext } from 'preact'
 import { useContext, useEffect, useErrorBoundary, useLayoutEffect, useRef, useState } from 'preact/hooks'
-import { age, brief, clock, day, hms, percent, percentText, stamp, zoneWord } from './format.js'
+import { clock, day, percent, percentText, stamp, zoneWord } from './format.js'
 import { Table, isTabled } from './table.js'
 import { entityOf, entityPath, kindWord, short } from './say.js'
 import { to } from './router.js'
 import { paused } from './paused.js'
-import { loadScript, useBroken } from './recover.js'
+import { useBroken } from './recover.js'
 import { isTransient } from './request.js'
-import { shopName } from './ui/known.js'
+import { behindSince, clock as ticks, serverNow } from './follow.js'
 
 /** Props that override those of the Panels below. With it, a board gives another page's panel its own title. */
 export const Placement = createContext({})
 /** @type {import('preact').Context<any>} Sets the texts that the Panel around it has under "About these figures". */
 export const Explain = createContext(null)
 
-const panelMenu = signal(null)
-/** Loads the menu after the page, which doesn't need it for its first paint. */
-function Tools(props) {
-  useEffect(() => {
-    if (!panelMenu.value) loadScript(() => import('./ui/panelmenu.js')).then(m => { panelMenu.value = m?.PanelMenu })
-  }, [])
-  return panelMenu.value && html`<${panelMenu.value} ...${props} />`
-}
+/**
+ * PanelMenu and shopName, once app/dialogs.js has loaded. No first paint needs them, and this folder can't import ui.
+ * @type {import('@preact/signals').Signal<any>}
+ */
+export const extras = signal({})
+const Tools = props => extras.value.PanelMenu && html`<${extras.value.PanelMenu} ...${props} />`
 
 /**
  * The frame of everything, the same in all states. height: of the whole panel, which it then keeps. table: () => {name, head, rows}, what the
@@ -65,12 +63,16 @@ export function numberTwins() {
 const timeOf = (t, now = Date.now()) => now - t < 12 * 3600e3 ? clock(t) : stamp(t, 0)
 
 /**
- * Says "as of 13:51" if any of the results of useLive is behind. In a panel, it sits in the top right corner.
+ * Says "as of 13:51" if a result of useLive is over a minute old, and older than the header says. In a panel, it sits
+ * in the top right corner.
  * @param {{of: ({asOf?: number | null} | undefined)[]}} props
  */
 export function AsOf({ of }) {
   const oldest = Math.min(...of.map(one => one?.asOf ?? Infinity))
-  return oldest < Infinity && !paused.value ? html`<span class="as-of">as of ${timeOf(oldest)}</span>` : null
+  if (oldest === Infinity || paused.value) return null
+  ticks.value // it gets old without changing
+  const isOlder = serverNow() - oldest > 60e3 && timeOf(oldest) !== timeOf(behindSince.value ?? 0)
+  return isOlder ? html`<span class="as-of">as of ${timeOf(oldest)}</span>` : null
 }
 
 /**
@@ -160,36 +162,25 @@ export const Fresh = ({ f, onOpen, onlyTrouble }) => {
 
 /** [class, icon, word, more] of a freshness. */
 export function words(f) {
-  const p = f.meta?.partitions
-  if (f.pausedAt && f.state !== 'reconnecting' && f.state !== 'offline')
-    return ['stale', 'pause', 'Paused', '· as of ' + timeOf(Math.min(f.pausedAt, f.asOf ?? Infinity), f.serverNow)]
-  switch (f.state) {
-    case 'live': if (f.loading != null) return ['rec', 'refresh', 'Loading history,', ` ${f.loading}%`]
-      if (f.catchingUp) return ['rec', 'refresh', 'Behind', html`· ${age(f.behindS)}<span class="hide-s">, catching up</span>`]
-      if (f.isBroken) return ['stale', 'warn', 'Incomplete', '· retrying']
-      if (f.asOf) return ['stale', 'clock', 'As of ' + timeOf(f.asOf, f.serverNow), '']
-      if (f.isOverdue) return ['wait', 'refresh', 'Loading', '']
-      if (f.isEmpty) return ['idle', 'clock', 'No orders yet', '']
-      if (f.endedAt) return ['idle', 'clock', 'Old data', `· last order ${day(f.endedAt, true)}`]
-      if (f.isImported) return ['idle', 'plug', 'Imported data', '· no live orders']
-      if (f.quietS != null) return ['live quiet', 'dot', 'Live', html`· quiet<span class="hide-s"> for</span> ${brief(f.quietS)}`]
-      return ['live', 'dot', 'Live', f.behindS == null ? '' : `· ${age(f.behindS)} behind`]
-    case 'stale': return ['stale', 'clock', 'Stale', '· ' + age(f.behindS)]
-    case 'recovering': return ['rec', 'refresh', 'Recovering', `· ${Math.floor(100 * p.present / p.expected)}%`]
-    case 'reconnecting': return ['wait', 'plug', 'Reconnecting', f.retryInS > 0 ? `in ${f.retryInS} s` : 'now']
-    case 'offline': return ['off', 'off', 'Offline', f.reason ? '· ' + f.reason : '']
-    default: return ['wait', 'plug', 'Connecting', '']
-  }
+  const asOf = t => t ? '· as of ' + timeOf(t, f.serverNow) : ''
+  if (f.state === 'offline') return ['off', 'off', 'Offline', f.reason ? '· ' + f.reason : asOf(f.asOf)]
+  if (f.state === 'reconnecting') return ['wait', 'plug', 'Offline', asOf(f.asOf) || '· reconnecting']
+  if (f.pausedAt) return ['stale', 'pause', 'Paused', asOf(Math.min(f.pausedAt, f.asOf ?? Infinity))]
+  if (f.isLoading) return ['rec', 'refresh', 'Loading', asOf(f.asOf) || (f.loading == null ? '' : `· ${f.loading}%`)]
+  if (f.isBroken) return ['stale', 'warn', 'Loading', '· retrying']
+  const since = f.state === 'stale' || f.catchingUp ? f.serverNow - 1000 * f.behindS : f.asOf
+  if (since) return ['stale', 'clock', 'As of ' + timeOf(Math.min(since, f.asOf ?? since), f.serverNow), '']
+  if (f.state !== 'live' || f.isOverdue) return ['rec', 'refresh', 'Loading', '']
+  if (f.isEmpty || f.endedAt || f.isImported)
+    return ['idle', 'clock', 'No live orders', f.endedAt ? `· last order ${day(f.endedAt, true)}` : '']
+  return ['live', 'dot', 'Live', '']
 }
 
-/** Says so if the page's figures are incomplete or out of date. */
+/** Says so if the page's figures have stopped changing. The header alone reports shorter delays. */
 export const Strip = ({ f }) => {
-  if (f.state === 'recovering') return html`<div class="strip info"><${Icon} name="refresh" size="14" />
-      <span class="ell">weir is still loading part of its data, so these numbers may be too low.</span></div>`
-  if (f.state === 'reconnecting' || f.state === 'offline') return html`<div class="strip warn"><${Icon} name="clock" size="14" /><span class="ell">Disconnected. Showing the last known values.</span></div>`
-  if (f.state === 'stale' && f.meta?.as_of) return html`<div class="strip warn"><${Icon} name="clock" size="14" />
-      <span class="ell">As of ${hms(Date.parse(f.meta.as_of))}, ${age(f.behindS)} ago. Waiting for newer data.</span></div>`
-  return null
+  const text = f.state === 'reconnecting' || f.state === 'offline' ? 'Disconnected. Showing the last known values.'
+    : f.state === 'stale' && f.behindS > 60 && 'These figures are out of date. Waiting for newer data.'
+  return text && html`<div class="strip warn"><${Icon} name="clock" size="14" /><span class="ell">${text}</span></div>`
 }
 
 /**
@@ -212,7 +203,7 @@ export const Person = ({ name, mine }) => name ? html`<span class="who" title=${
     <span class="sr"> ${name}</span></span>` : html`<span class="who none" title="Unassigned"><span class="sr">Unassigned</span></span>`
 
 export function EntityLink({ of, full }) {
-  const { kind, id } = entityOf(of), name = shopName(of)
+  const { kind, id } = entityOf(of), name = extras.value.shopName?.(of)
   return html`<a class="link" href=${to(...entityPath(of))} title=${kindWord(kind) + ' ' + id}
     >${name && name !== id ? name : full ? id : short(id)}</a>`
 }

@@ -1,6 +1,7 @@
 // The shop's time zone and base currency, and what a converted figure leaves out.
 import { signal } from '@preact/signals'
 import type * as api from 'weir/api'
+import { noteOf } from './notes.js'
 
 /** The response of GET /v1/shop. store.js keeps it current, and sets it before any page is drawn. */
 export const shop = signal<api.Shop>({ time_zone: 'UTC', base_currency: '', rates: false, payments: true })
@@ -22,4 +23,4 @@ export function coverageNote(answer?: { converted?: api.Converted } | null, what
 }
 
 /** Recognizes the server's warning about an unchecked import. */
-export const isAboutImport = (warning: string) => warning.includes('unchecked import')
+export const isAboutImport = (warning: string) => noteOf(warning)?.code === 'unchecked_import'

@@ -9,7 +9,7 @@ import { go, pageOf, route, set } from './router.js'
 import { readSession, session, signedOut, wanted as wantedPage } from './session.js'
 import { paused } from './paused.js'
 import { shop } from './shop.js'
-import { NOT_LOADED, behindSince, followRoute, missing, openConnection } from './follow.js'
+import { NOT_LOADED, behindSince, filling, followRoute, missing, openConnection } from './follow.js'
 import { broken, noteVersion, reloadSoon } from './recover.js'
 
 /** @type {import('@preact/signals').Signal<any>} */
@@ -20,7 +20,12 @@ export const failure = signal('') // why there is no catalogue
 /** The address's filters, as [label, value]. */
 export const filters = computed(() => conditions(route.value.params.getAll('where').join()))
 export { paused }
+/** @type {import('@preact/signals').Signal<any>} */
 const connection = signal({ state: 'connecting' }) // live.js's freshness
+const isShopLoading = signal(false)
+/** Whether the shop is known to have no orders. An empty store that is being filled doesn't show that. */
+export const isEmpty = computed(() =>
+  !catalogue.value?.overview.currency && !facts.value?.last_order && !isShopLoading.value)
 /**
  * What the header says. A connection can be live while parts of the page are behind or have failed, or while the shop
  * has no orders, or only old ones.
@@ -28,7 +33,9 @@ const connection = signal({ state: 'connecting' }) // live.js's freshness
 export const fresh = computed(() => ({ ...connection.value,
   pausedAt: paused.value, asOf: behindSince.value, isOverdue: missing.value === 'overdue',
   isBroken: broken.value > 0 || missing.value === 'failed',
-  isEmpty: !catalogue.value?.overview.currency && !facts.value?.last_order, isImported: shop.value.imports_only,
+  isLoading: filling.value || connection.value.state === 'recovering' || connection.value.loading != null ||
+    isShopLoading.value && !facts.value?.last_order,
+  isEmpty: isEmpty.value, isImported: shop.value.imports_only,
   endedAt: facts.value?.partial ? 0 : lastOrder(connection.value.serverNow) }))
 /** @type {import('@preact/signals').Signal<any>} GET /v1/cases for the open ones, with the first few; null if unknown. */
 export const openCases = signal(null)
@@ -141,10 +148,12 @@ export async function start() {
     if (signedOut()) return
     go(wantedPage(), true)
   }
-  const keep = (name, use, options = { interval: SHELL_MS, minor: true }, path = '/v1/' + name) => new Promise(loaded =>
+  const usual = { interval: SHELL_MS, minor: true, essential: true }
+  const keep = (name, use, options = usual, path = '/v1/' + name) => new Promise(loaded =>
     followRoute(path, now => {
       own[name] = now
       if (now.data || now.error) loaded(use(now))
+      isShopLoading.value = own.metrics.loading || own.facts.loading
     }, options))
   let loads = [
     keep('shop', ({ data }) => adopt(shop, data)),
@@ -186,5 +195,7 @@ function hear(f) {
   if (/reload/.test(f.reason)) reloadSoon() // the protocol has changed
   if (f.state === connection.peek().state && performance.now() - heardAt < 500) return
   heardAt = performance.now()
-  connection.value = f
+  // A server that has just started has no watermark yet, which mustn't send the page to another day.
+  const watermark = f.meta?.watermark ?? connection.peek().meta?.watermark
+  connection.value = { ...f, meta: f.meta && { ...f.meta, watermark } }
 }

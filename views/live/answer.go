@@ -27,6 +27,7 @@ type answer struct {
 	audit  *route.Audit
 	// isPartial says that data is missing, and isUnsettled that the response will change although its data doesn't.
 	isPartial, isUnsettled bool
+	isLoading              bool
 }
 
 // responseState is the field response of a frame.
@@ -75,7 +76,7 @@ func nextAnswer(last *answer, r route.Response, s shape, clocks []string, askedA
 	}
 	return &answer{rows: rows, info: info, bytes: len(r.Body), sum: h.Sum64(), status: r.Status, audit: r.Audit,
 		state:     responseState{ETag: r.ETag},
-		isPartial: meta.Partial, isUnsettled: meta.Partial || meta.Warning != "",
+		isPartial: meta.Partial, isLoading: meta.Loading, isUnsettled: meta.Partial || meta.Loading || meta.Warning != "",
 		fresh: Freshness{Watermark: meta.Watermark, AsOf: meta.AsOf, CaughtUpAt: meta.CaughtUpAt,
 			LagRecords: meta.LagRecords, Partitions: Partitions(meta.Partitions)}}
 }

@@ -23,16 +23,41 @@ const (
 	// A query of the facts is scanned whole at its first refresh and every few minutes, and is cheap in between. So a
 	// question may also keep a reserve for its costliest request, and starts with one for its first.
 	reservePerWork, maxReserve = 3, 3 * time.Second
+
+	// The clock also runs while a request waits for a busy machine. So a question owes more than this only if its
+	// previous refresh was as slow, which shows that the work is its own.
+	maxDebt = time.Second
 )
 
-// charge accounts for the work of a request. The first one is free, since it has waited in its client's queue.
-func (q *question) charge(worked time.Duration) {
+// charge accounts for the work of a request. The first one is free, since it has waited in its client's queue. So is
+// the first after loading, which also cancels the debt.
+func (q *question) charge(worked time.Duration, next *answer) {
 	q.reserve = max(q.reserve, min(reservePerWork*worked, maxReserve))
-	if q.answer == nil {
-		q.credit = firstCredit + q.reserve
+	if q.answer == nil || q.answer.isLoading && !next.isLoading {
+		q.cost, q.credit = 0, firstCredit+q.reserve
 		return
 	}
-	q.cost, q.credit = worked, q.credit-worked
+	q.cost, q.credit = worked, max(q.credit-worked, -max(maxDebt, q.cost))
+}
+
+// endLoading asks the questions whose loading seems to be over, whatever they owe. Only asking shows whether the facts
+// are complete too, so each first rests as long as it has worked, up to maxPoll.
+func (r *responses) endLoading(now time.Time) {
+	var loading []*question
+	r.mu.Lock()
+	for _, q := range r.questions {
+		if q.answer != nil && q.answer.isLoading && !q.isAsking && now.Sub(q.answeredAt) >= min(q.cost, maxPoll) {
+			loading = append(loading, q)
+		}
+	}
+	r.mu.Unlock()
+	loading = slices.DeleteFunc(loading, func(q *question) bool { return q.request.IsLoading() }) // may read the disk
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, q := range loading {
+		q.credit = max(q.credit, 0)
+		q.mark(now)
+	}
 }
 
 // pay shares out the budget for the time that has passed. The caller holds r.mu.

@@ -178,7 +178,7 @@ func (r *responses) ask(ctx context.Context, q *question, in *lane) {
 		return
 	}
 	now := time.Now()
-	q.charge(worked)
+	q.charge(worked, next)
 	q.isAsking, q.answeredAt, q.readsFacts = false, now, hasWaited
 	q.isSlowed = q.credit < 0 && last != nil && !q.answer.state.OutdatedSince.IsZero()
 	next = r.limit(q, next, now)

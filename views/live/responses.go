@@ -110,6 +110,7 @@ func (r *responses) tick(now time.Time) {
 	if routes == nil {
 		return
 	}
+	r.endLoading(now)
 	fresh, metrics, shop := r.hub.freshness(), routes.Catalogue.Set(), routes.Catalogue.CurrentShop()
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -28,11 +28,21 @@ type Answer struct {
 	KeptSince *time.Time `json:"kept_since,omitempty" doc:"if facts answered: older orders may have been deleted"`
 	Compared  *Compared  `json:"compared,omitempty" doc:"with source and compare: the earlier period"`
 	Warnings  []string   `json:"warnings,omitempty" doc:"reasons why the values may be incomplete or inexact"`
+	Notes     []Caveat   `json:"notes,omitempty" doc:"one for each warning but meta.warning, in the same order"`
 
 	// Unsplit means that some rows were counted before the metric had a label that the query uses.
 	Unsplit bool `json:"-"`
 	// Begins is where a series without a start begins, because the windows before it aren't kept.
 	Begins event.UnixMilli `json:"-"`
+}
+
+// Caveat says what kind of warning an answer has, and how much it matters.
+type Caveat struct {
+	Code  string `json:"code,omitempty" doc:"such as unpaid, no_rate or unchecked_import; rare warnings have none"`
+	Text  string `json:"text" doc:"the warning for somebody who doesn't know the API"`
+	Minor bool   `json:"minor,omitempty" doc:"it hardly changes the figure"`
+	// Warning is the warning that the note is about, if its place in the list doesn't say so yet.
+	Warning string `json:"-"`
 }
 
 // Series is the points of one label set, oldest first.
@@ -88,6 +98,7 @@ type Meta struct {
 	Since      *time.Time `json:"counted_since,omitempty" doc:"when the metric or window started counting, if the range begins earlier; earlier values are missing or too low"`
 	Skipped    int        `json:"skipped_rows,omitempty" doc:"number of damaged rows omitted from this response; see the server log for their keys"`
 	Warning    string     `json:"warning,omitempty" doc:"why recent events are missing: weir is behind, has stopped processing, or can't reach Kafka"`
+	Loading    bool       `json:"loading,omitempty" doc:"its store is still being filled, so don't show its figures"`
 }
 
 // Partitions says how many of the table's partitions stand behind an answer.

@@ -50,6 +50,8 @@ type answer struct {
 	meta   *query.Meta
 	table  *Table         // nil, or what is written instead of the body
 	zone   *time.Location // of the table's times; nil leaves them as they are
+
+	isLoading func(query.Meta) bool
 }
 
 func (a *answer) WriteHeader(status int) { a.status = status }
@@ -71,7 +73,7 @@ func (s *Server) answers(next http.Handler) http.Handler {
 			}
 			return
 		}
-		a := &answer{ResponseWriter: w, now: s.Now(), format: formatOf(r)}
+		a := &answer{ResponseWriter: w, now: s.Now(), format: formatOf(r), isLoading: s.loading(r.URL)}
 		next.ServeHTTP(a, r)
 		a.finish(r)
 	})
@@ -109,8 +111,8 @@ func (s *Server) noteAnswer(ctx huma.Context, status string, v any) (any, error)
 		if f := body.FieldByName("Meta"); f.IsValid() && f.CanInterface() {
 			if m, ok := f.Interface().(query.Meta); ok {
 				asked := ctx.URL()
-				if m.Warning = s.doubt(m, asked.Query()); m.Warning != "" {
-					body = withWarning(body, m.Warning)
+				if m.Warning, m.Loading = s.doubt(m, asked.Query()), a.isLoading(m); m != f.Interface() {
+					body = withMeta(body, m)
 					encoded = body.Addr().Interface()
 				}
 				a.meta = &m

@@ -134,6 +134,9 @@ func (f *Followed) Admit(ctx context.Context, by Client) (done func(), err error
 	return func() { end(); leave() }, nil
 }
 
+// IsLoading is Server.IsLoading for the request.
+func (f *Followed) IsLoading() bool { return f.server.IsLoading(&f.url) }
+
 // Response is what a followed route has answered.
 type Response struct {
 	Status int

@@ -49,13 +49,27 @@ func (s *Server) doubt(meta query.Meta, params url.Values) string {
 	return ""
 }
 
-// withWarning returns a copy of a response body with the warning in its meta, and among its warnings if it has any.
+func (s *Server) loading(u *url.URL) func(query.Meta) bool {
+	if s.Loading != nil {
+		if decide := s.Loading(u); decide != nil {
+			return decide
+		}
+	}
+	return func(m query.Meta) bool { return m.Loading }
+}
+
+// IsLoading reports whether a GET would have meta.loading, as far as that is known without running it.
+func (s *Server) IsLoading(u *url.URL) bool {
+	return s.Loading != nil && s.loading(u)(s.Metrics.Progress().Meta())
+}
+
+// withMeta returns a copy of a response body with another meta, whose warning joins the body's own if it has any.
 // The body itself may be shared between requests.
-func withWarning(body reflect.Value, text string) reflect.Value {
+func withMeta(body reflect.Value, meta query.Meta) reflect.Value {
 	out := reflect.New(body.Type()).Elem()
 	out.Set(body)
-	out.FieldByName("Meta").Addr().Interface().(*query.Meta).Warning = text
-	if f := out.FieldByName("Warnings"); f.IsValid() {
+	out.FieldByName("Meta").Set(reflect.ValueOf(meta))
+	if f, text := out.FieldByName("Warnings"), meta.Warning; f.IsValid() && text != "" {
 		if warnings, ok := f.Interface().([]string); ok && !slices.Contains(warnings, text) {
 			f.Set(reflect.ValueOf(append(slices.Clip(warnings), text)))
 		}

@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"math"
 	"net/http"
+	"net/url"
 	"reflect"
 	"strings"
 	"time"
@@ -47,6 +48,9 @@ type Server struct {
 	// KafkaAway reports whether Kafka is unreachable, and StatusesLag whether orders have verdicts that their risk
 	// statuses don't show yet. Answers warn of both. Either may be nil.
 	KafkaAway, StatusesLag func() bool
+	// Loading is called before a GET's handler, because loading may end while that runs. The function that it returns
+	// decides the response's meta.loading. Both may be nil.
+	Loading func(*url.URL) func(query.Meta) bool
 	// OnChange, if set, is called after a user's request that may have changed something. It must not block.
 	OnChange func()
 

@@ -1,11 +1,15 @@
 // The shell's dialogs. No page waits for them.
 import { html } from '../html.js'
 import { Icon } from '../icons.js'
-import { Dialog, words } from '../parts.js'
+import { Dialog, extras, words } from '../parts.js'
 import { allPages } from '../router.js'
 import { shop } from '../shop.js'
 import { fresh, local, paused, retry, setLocal, setPaused } from '../store.js'
 import * as f from '../format.js'
+import { shopName } from '../ui/known.js'
+import { PanelMenu } from '../ui/panelmenu.js'
+
+extras.value = { PanelMenu, shopName }
 
 /** The dialog behind the header's state. It explains that state, pauses or resumes updates, and sets the time zone. */
 export function Status({ onClose, canPause }) {
@@ -13,12 +17,13 @@ export function Status({ onClose, canPause }) {
   return html`<${Dialog} title="Data status" onClose=${onClose}><div class="col form">
     <dl class="dl"><dt>Status</dt><dd><b class="b">${word}</b> ${more}</dd>
       <dt>Processed up to</dt><dd>${at(m?.watermark)}</dd></dl>
+    ${v.isLoading && html`<p class="muted sm">weir is loading orders. Each figure appears once it is complete.</p>`}
     ${v.isBroken && html`<p class="muted sm">Part of this page couldn’t be loaded. Retrying automatically.</p>`}
     ${v.state === 'live' && v.asOf && !v.pausedAt && html`<p class="muted sm"
-      >Some figures are behind, and say since when. They catch up by themselves.</p>`}
+      >Some figures are behind. They catch up by themselves.</p>`}
     ${v.isImported && html`<p class="muted sm">All orders are imported. Connect your shop to see new ones.</p>`}
     ${v.quietS != null && !v.isEmpty && !v.isImported && html`<p class="muted sm">All events have been processed. The shop isn’t sending new ones.</p>`}
-    ${v.catchingUp && html`<p class="muted sm">weir is working through a backlog, so the latest numbers will still rise. See <a class="link" href="/operations">System health</a> for details.</p>`}
+    ${v.catchingUp && !v.isLoading && html`<p class="muted sm">weir is working through a backlog, so the latest numbers will still rise. See <a class="link" href="/operations">System health</a> for details.</p>`}
     ${v.state === 'stale' && html`<p class="muted sm">Events are waiting to be processed, or the delay is unknown. See <a class="link" href="/operations">System health</a> for details.</p>`}
     ${(v.state === 'reconnecting' || v.state === 'offline') && html`<button class="btn" onClick=${retry}><${Icon} name="refresh" size="14" />Reconnect now</button>`}
     ${canPause && html`<button class="btn" autofocus

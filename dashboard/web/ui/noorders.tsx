@@ -1,11 +1,11 @@
 // What a page shows instead of its figures until the shop has an order.
 import { h } from '../html.js'
 import { State } from '../parts.js'
-import { facts } from '../range.js'
 import { hasRole } from '../session.js'
-import { catalogue } from '../store.js'
+import { isEmpty } from '../store.js'
 
-export const hasOrders = () => !!(catalogue.value?.overview.currency || facts.value?.last_order)
+/** Is also true while orders may be loading. */
+export const hasOrders = () => !isEmpty.value
 
 export function NoOrders() {
   const action = hasRole('admin') && (

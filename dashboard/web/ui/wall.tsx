@@ -45,7 +45,7 @@ function Freshness() {
     <span class={'fresh ' + kind}>
       <Icon name={icon} size="14" fill={kind === 'live'} />
       {word}
-      {kind !== 'live' && more && <span>{more}</span>}
+      {more && <span>{more}</span>}
     </span>
   )
 }

@@ -56,7 +56,7 @@ func (s *Routes) Open(ctx context.Context) (*Reader, error) {
 		return result, err
 	}
 	reader := &figures.Reader{Source: source, Scan: run, RebuiltAt: int64(progress.RebuiltAt),
-		Unchecked: s.unchecked()}
+		Unchecked: s.unchecked(), Now: s.Now()}
 	if s.StatusesLag != nil {
 		reader.StatusesLag = sync.OnceValue(s.StatusesLag)
 	}
@@ -66,7 +66,12 @@ func (s *Routes) Open(ctx context.Context) (*Reader, error) {
 	if s.ArchivedBefore != nil {
 		reader.ArchivedBefore = int64(s.ArchivedBefore())
 	}
-	fresh := func(in route.Freshness) (query.Meta, error) { return s.Fresh(in, progress, source.Extent().Partial) }
+	fresh := func(in route.Freshness) (query.Meta, error) {
+		extent := source.Extent()
+		meta, err := s.Fresh(in, progress, extent.Partial)
+		meta.Loading = extent.Partial && !extent.Behind
+		return meta, err
+	}
 	return &Reader{reader, engine, release, fresh}, nil
 }
 

@@ -33,15 +33,16 @@ type factsInput struct {
 
 // FactRows is the response body of GET /v1/facts/{table}.
 type FactRows struct {
-	Table     string       `json:"table"`
-	Zone      string       `json:"tz"`
-	Columns   []FactColumn `json:"columns" doc:"start if there is a window, then the labels, then the values"`
-	Rows      []FactRow    `json:"rows"`
-	Total     int          `json:"total" doc:"the number of rows before the limit"`
-	KeptSince *time.Time   `json:"kept_since" doc:"older orders may have been deleted; null if none were"`
-	Partial   bool         `json:"partial" doc:"weir is still loading the orders"`
-	Warnings  []string     `json:"warnings" doc:"reasons why the rows may be incomplete or inexact"`
-	Meta      query.Meta   `json:"meta"`
+	Table     string         `json:"table"`
+	Zone      string         `json:"tz"`
+	Columns   []FactColumn   `json:"columns" doc:"start if there is a window, then the labels, then the values"`
+	Rows      []FactRow      `json:"rows"`
+	Total     int            `json:"total" doc:"the number of rows before the limit"`
+	KeptSince *time.Time     `json:"kept_since" doc:"older orders may have been deleted; null if none were"`
+	Partial   bool           `json:"partial" doc:"weir is still loading the orders"`
+	Warnings  []string       `json:"warnings" doc:"reasons why the rows may be incomplete or inexact"`
+	Notes     []query.Caveat `json:"notes,omitempty" doc:"one for each warning but meta.warning, in the same order"`
+	Meta      query.Meta     `json:"meta"`
 }
 
 // FactColumn describes a column of a result.
@@ -94,7 +95,8 @@ func (s *Routes) queryFacts(ctx context.Context, in *factsInput) (*factRowsOutpu
 	extent := r.Source.Extent()
 	out := FactRows{Table: in.Table, Zone: q.Zone.String(), Columns: factColumns(r.Source.Schema(), &q, &result),
 		Rows: make([]FactRow, len(result.Groups)), Total: result.Total, KeptSince: bodies.Instant(extent.KeptSince),
-		Partial: extent.Partial, Warnings: append([]string{}, r.Warnings...), Meta: meta}
+		Partial: extent.Partial, Warnings: append([]string{}, r.Warnings...), Meta: meta,
+		Notes: figures.Notes(r.Warnings, r.Weighed)}
 	for i, g := range result.Groups {
 		out.Rows[i] = factRow(&q, &result, g)
 	}

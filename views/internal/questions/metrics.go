@@ -50,6 +50,7 @@ var masks = []route.Mask{
 	route.Impersonal[metricsOutput](),
 	route.Impersonal[query.Point](), // MayQuery rejects top lists of personal data
 	route.Impersonal[query.Converted](),
+	route.Impersonal[query.Caveat](),
 	route.Impersonal[Shop](),
 	route.Shows[query.Answer]("Metric Kind Unit Window Zone Source Warnings"),
 	route.Impersonal[factCatalogueOutput](),
@@ -116,6 +117,18 @@ func (in *metricInput) params() url.Values {
 type metricOutput struct{ Body *query.Answer }
 
 func (s *Routes) queryMetric(ctx context.Context, in *metricInput) (*metricOutput, error) {
+	// A normal range needs all earlier weeks, which the demo loads after the recent days.
+	in.Normal = in.Normal && !(s.Demo && s.IsLoading(&url.URL{Path: "/v1/metrics/" + in.Name}))
+	out, err := s.answerMetric(ctx, in)
+	if err != nil || len(out.Body.Warnings) == 0 {
+		return out, err
+	}
+	own := *out.Body
+	own.Notes = figures.Notes(own.Warnings, own.Notes)
+	return &metricOutput{&own}, nil
+}
+
+func (s *Routes) answerMetric(ctx context.Context, in *metricInput) (*metricOutput, error) {
 	if in.Source != "" || in.Compare == figures.Year {
 		return s.queryFigure(ctx, in)
 	}
@@ -405,6 +418,7 @@ type Shop struct {
 	Rates        bool   `json:"rates" doc:"exchange rates are configured"`
 	Payments     bool   `json:"payments" doc:"false while the shop has sent no payments"`
 	ImportsOnly  bool   `json:"imports_only,omitempty" doc:"orders were imported, and no live event has arrived yet"`
+	Loading      bool   `json:"loading,omitempty" doc:"weir is still loading, so only time_zone and rates are certain"`
 }
 
 type shopOutput struct{ Body Shop }
@@ -415,6 +429,7 @@ func (s *Routes) registerShop(r route.Router) {
 }
 
 func (s *Routes) getShop(context.Context, *struct{}) (*shopOutput, error) {
+	isLoading := s.IsLoading(&url.URL{Path: "/v1/shop"})
 	exchange, err := s.Catalogue.Exchange(s.Metrics, s.Now())
 	if err != nil {
 		return nil, s.Problem(err)
@@ -425,6 +440,6 @@ func (s *Routes) getShop(context.Context, *struct{}) (*shopOutput, error) {
 	}
 	imports := s.Metrics.Progress().Imports
 	return &shopOutput{Shop{TimeZone: s.Catalogue.CurrentShop().Location().String(), BaseCurrency: exchange.Base,
-		Rates: exchange.Rate != nil, Payments: payments,
+		Rates: exchange.Rate != nil, Payments: payments, Loading: isLoading,
 		ImportsOnly: imports != nil && imports.LiveMs == 0}}, nil
 }

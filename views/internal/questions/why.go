@@ -32,6 +32,7 @@ type whyOutput struct {
 		why.Explanation
 		Compared query.Compared `json:"compared" doc:"the earlier period"`
 		Warnings []string       `json:"warnings,omitempty"`
+		Notes    []query.Caveat `json:"notes,omitempty" doc:"one for each warning but meta.warning, in the same order"`
 		Meta     query.Meta     `json:"meta"`
 	}
 }
@@ -69,7 +70,7 @@ func (s *Routes) explainChange(ctx context.Context, in *whyInput) (*whyOutput, e
 	case err != nil:
 		return nil, s.Problem(err)
 	}
-	out.Body.Warnings = reader.Warnings
+	out.Body.Warnings, out.Body.Notes = reader.Warnings, figures.Notes(reader.Warnings, reader.Weighed)
 	out.Body.Compared.From = time.UnixMilli(before.From).In(q.Zone)
 	out.Body.Compared.To = time.UnixMilli(before.To).In(q.Zone)
 	return out, nil

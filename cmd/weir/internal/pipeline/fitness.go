@@ -30,6 +30,7 @@ func (w *wiring) checkFitness() (fatal, partial error) {
 // serveFreshness gives the routes the reasons for a stale answer that the tables' progress doesn't show.
 func (w *wiring) serveFreshness() {
 	w.routes.KafkaAway = w.status.KafkaAway
+	w.serveLoading()
 	if judge := w.served.Verdicts; judge != nil {
 		w.routes.StatusesLag = push.NewProbe(w.tables, judge).StatusesLag
 	}

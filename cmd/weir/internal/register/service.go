@@ -88,6 +88,20 @@ func (s *Service) Unchecked() (records []imports.Record) {
 	return records
 }
 
+// UnfinishedSince returns when the newest unfinished import or undo began, or zero if there is none.
+func (s *Service) UnfinishedSince() (newest time.Time) {
+	for key := range s.store.All() {
+		switch e, ok := s.store.get(key); {
+		case !ok:
+		case e.undo != nil && !e.undo.IsDone && e.undo.At.After(newest):
+			newest = e.undo.At
+		case e.undo == nil && e.State == imports.StateImporting && e.At.After(newest):
+			newest = e.At
+		}
+	}
+	return newest
+}
+
 // describe returns an import's record as clients see it.
 func (s *Service) describe(e entry) imports.Record {
 	r := e.Record

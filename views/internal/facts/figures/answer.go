@@ -231,6 +231,6 @@ func (q *question) fromFacts(ctx context.Context) (*query.Answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	a.Warnings = addOnce(a.Warnings, r.Warnings...)
+	a.Warnings, a.Notes = addOnce(a.Warnings, r.Warnings...), r.Weighed
 	return a, q.nameProducts(ctx, r, a, facts.Period{From: q.since(a), To: q.period.To})
 }

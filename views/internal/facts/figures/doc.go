@@ -14,6 +14,7 @@
 //	products.go   product names and exact top lists
 //	reader.go     queries on one snapshot, and their warnings
 //	gaps.go       warnings about data that the shop doesn't send
+//	notes.go      the warnings' codes and plain words
 //	unpaid.go     warnings about the orders that sales leave out
 //	unknown.go    fields that the archive drops, and the values that are unknown without them
 //	period.go     ranges, and the earlier periods that they compare with

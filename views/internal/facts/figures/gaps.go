@@ -100,7 +100,7 @@ func (r *Reader) checkGaps(ctx context.Context, q facts.Query) (err error) {
 		r.Warn(noCustomers)
 	}
 	if since := max(r.Source.Extent().KeptSince, r.RebuiltAt); history && since != 0 {
-		r.Warn("Customers whose earlier orders are all from before %s may count as new.", date(since, q.Zone))
+		r.Warn(mayBeNew, date(since, q.Zone))
 	}
 	return err
 }
@@ -123,7 +123,7 @@ func (r *Reader) PlacedOnly(ctx context.Context, q *facts.Query) error {
 		rows[g.Labels[0]] += g.Values[0]
 	}
 	if rows["false"] > rows["true"]/100 { // a few events are always ahead of their orders
-		r.Warn("Events without an order are left out. The condition created:false selects them.")
+		r.Warn(orderless)
 	}
 	q.Where = append(slices.Clip(q.Where), flag("created"))
 	return err

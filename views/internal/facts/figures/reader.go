@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"weir/views/internal/facts"
+	"weir/views/query"
 )
 
 // Reader runs the queries of one request on one source, and collects the reasons to doubt their results. Results
@@ -21,6 +22,8 @@ type Reader struct {
 	StatusesLag    func() bool // may be nil
 	Unchecked      Unchecked
 	Warnings       []string
+	Now            time.Time      // zero: no warnings are weighed
+	Weighed        []query.Caveat // see Notes
 
 	checked []facts.Period  // see checkSales
 	gaps    map[string]Gap  // by warning
@@ -41,7 +44,7 @@ func (r *Reader) Run(ctx context.Context, q facts.Query) (facts.Result, error) {
 		r.Warn("%s", noRate(c.Missing))
 	}
 	if result.Approximate {
-		r.Warn("Quantiles are estimates, within 1%%.")
+		r.Warn("%s", roughQuantiles)
 	}
 	return result, err
 }
@@ -50,7 +53,7 @@ func (r *Reader) Run(ctx context.Context, q facts.Query) (facts.Result, error) {
 func (r *Reader) Check(ctx context.Context, q facts.Query) error {
 	extent := r.Source.Extent()
 	if extent.Behind {
-		r.Warn("The latest changes to orders aren't stored yet, so they are missing here.")
+		r.Warn(notStored)
 	} else if extent.Partial {
 		r.Warn("weir is still loading the orders, so some are missing.")
 	}
@@ -90,7 +93,7 @@ func addOnce(list []string, more ...string) []string {
 }
 
 func noRate(currencies []string) string {
-	return "Money in " + strings.Join(currencies, ", ") + " is left out where it has no exchange rate."
+	return fmt.Sprintf(lacksRate, strings.Join(currencies, ", "))
 }
 
 func date(at int64, zone *time.Location) string {

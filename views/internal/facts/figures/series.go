@@ -151,7 +151,7 @@ func (r *reading) addTerm(ctx context.Context, i int, t Term, q facts.Query) err
 		r.tallies(r.labelsOf(t, result.By, g), facts.Period{From: g.Start, To: g.End})[i].merge(c, t)
 	}
 	if incomplete && t.Function == facts.Sum {
-		r.reader.Warn("Some orders have no value for %s, so the figure leaves them out.", t.Field)
+		r.reader.Warn(lacksValue, t.Field)
 	}
 	return nil
 }
@@ -204,6 +204,7 @@ func (r *reading) answer() (*query.Answer, error) {
 	f, extent := r.figure, r.reader.Source.Extent()
 	a := &query.Answer{Metric: f.Name, Kind: f.Kind, Unit: f.Unit, Window: r.query.Window, Series: []query.Series{},
 		Meta: r.Progress.Meta(), Converted: r.converted, Source: Facts}
+	a.Meta.Loading = extent.Partial && !extent.Behind
 	if a.Meta.Partial = extent.Partial; a.Window != query.WindowAll {
 		a.Zone = r.zone.String()
 	}

@@ -1,6 +1,7 @@
 package figures
 
 import (
+	"fmt"
 	"maps"
 	"net/url"
 	"slices"
@@ -60,7 +61,7 @@ func (s *streamed) run(params url.Values, prefer []query.Series) (*query.Query, 
 		if err != nil {
 			return nil, nil, err
 		} else if first != nil && first.UnixMilli() < int64(a.Begins) {
-			a.Warnings = append(a.Warnings, "These windows reach back only to "+date(int64(a.Begins), s.zone)+".")
+			a.Warnings = append(a.Warnings, fmt.Sprintf(shortWindows, date(int64(a.Begins), s.zone)))
 		}
 	}
 	// Without a watermark, the stream takes the clock for now.
@@ -81,19 +82,19 @@ func isEstimated(k metric.Kind) bool {
 // doubts returns the reasons why the stream's answer may differ from an exact count.
 func (s *streamed) doubts(q *query.Query, a *query.Answer) (warnings []string) {
 	if isEstimated(a.Kind) {
-		warnings = append(warnings, "These values are estimates.")
+		warnings = append(warnings, roughValues)
 	}
 	if a.Meta.Partial || a.Meta.Skipped > 0 {
 		warnings = append(warnings, "Some of the metric's data is still loading or is damaged, so values may be too low.")
 	}
 	if a.Unsplit {
-		warnings = append(warnings, "A label was added to the metric later, so its earlier values are unknown.")
+		warnings = append(warnings, lateLabel)
 	}
 	if since := a.Meta.Since; since != nil {
 		warnings = append(warnings, "The metric may be incomplete before "+date(since.UnixMilli(), s.zone)+".")
 	}
 	if q.SeriesN == 0 && slices.ContainsFunc(a.Series, func(s query.Series) bool { return isOther(s.Labels) }) {
-		warnings = append(warnings, "The metric has more series than its max_series, so some are merged into (other).")
+		warnings = append(warnings, manySeries)
 	}
 	return warnings
 }
@@ -126,7 +127,7 @@ func (s *streamed) compared(q *query.Query, a *query.Answer) (*query.Answer, err
 		}
 		if err == nil && (grain == "hour" || grain == "day") {
 			s.rounded = true
-			out.Warnings = addOnce(out.Warnings, "The earlier period is rounded to whole "+grain+"s.")
+			out.Warnings = addOnce(out.Warnings, fmt.Sprintf(roughPeriod, grain))
 		}
 		return out, err
 	}

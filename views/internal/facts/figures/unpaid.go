@@ -5,12 +5,14 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"time"
 
 	"weir/topology/alert"
 	"weir/topology/metric"
 	"weir/topology/spelling"
 	"weir/views/internal/facts"
 	"weir/views/internal/facts/scan"
+	"weir/views/query"
 )
 
 // NotPaid starts the warning about the orders that a figure of sales leaves out.
@@ -19,6 +21,10 @@ const NotPaid = "Not known to be paid, and so not in sales: "
 const (
 	notRefunded   = "Cancelled without a refund, and so still in sales: "
 	maxCurrencies = 3 // that a warning names
+
+	// Such orders matter once they have this share of the value ordered. An unpaid one counts after one to two hours.
+	materialShare = 0.1
+	paidWithin    = time.Hour
 )
 
 // unpaid selects the orders that may have been paid without weir knowing, or may still be.
@@ -70,6 +76,7 @@ func (r *Reader) placedIn(q facts.Query) facts.Query {
 func (r *Reader) warnOfOrders(ctx context.Context, gap Gap, start string, q facts.Query, value string,
 	where ...facts.Condition,
 ) error {
+	placed := q
 	q.Where, q.Sort = slices.Concat(where, q.Where), []string{"-orders"}
 	q.Values = []facts.Value{
 		{Name: "orders", Aggregate: facts.Aggregate{Function: facts.Distinct, Field: facts.OrderID}},
@@ -96,10 +103,47 @@ func (r *Reader) warnOfOrders(ctx context.Context, gap Gap, start string, q fact
 	if amounts != nil {
 		text += " worth " + strings.Join(amounts, " + ")
 	}
-	if from, to := date(first, q.Zone), date(last, q.Zone); from == to {
-		r.warnOf(gap, start+text+", placed on "+from+".")
-	} else {
-		r.warnOf(gap, start+text+", placed from "+from+" to "+to+".")
+	from, to := date(first, q.Zone), date(last, q.Zone)
+	note := query.Caveat{Code: "not_refunded", Warning: start + text + ", placed on " + from + ".",
+		Text: "Sales include " + text + ", cancelled without a refund."}
+	if from != to {
+		note.Warning = start + text + ", placed from " + from + " to " + to + "."
 	}
+	if r.warnOf(gap, note.Warning); r.Now.IsZero() {
+		return nil
+	}
+	if gap == UnpaidOrders {
+		due := r.Now.Truncate(paidWithin).Add(-paidWithin) // whole hours keep the query in the cache
+		note.Code, note.Text, note.Minor = "unpaid", "Sales leave out "+text+" awaiting payment.", first >= due.UnixMilli()
+		where = append(slices.Clip(where),
+			facts.Condition{Field: facts.CreatedAt, Operator: facts.Less, Values: []string{due.UTC().Format(time.RFC3339)}})
+	}
+	if !note.Minor {
+		share, err := r.shareOf(ctx, placed, value, where)
+		if err != nil {
+			return err
+		}
+		note.Minor = share < materialShare
+	}
+	r.Weighed = append(r.Weighed, note)
 	return nil
+}
+
+// shareOf returns the share of a value that the rows with more conditions have. It needs no exchange rates, because it
+// weighs each currency by its number of rows.
+func (r *Reader) shareOf(ctx context.Context, q facts.Query, value string, where []facts.Condition) (float64, error) {
+	q.Where = append(slices.Clip(q.Where), flag("created"), is(facts.FailedTry, "false"))
+	q.Values = []facts.Value{
+		{Name: "rows", Aggregate: facts.Aggregate{Function: facts.Count}},
+		{Name: "part", Aggregate: facts.Aggregate{Function: facts.Sum, Field: value, Where: where}},
+		{Name: "whole", Aggregate: facts.Aggregate{Function: facts.Sum, Field: value}}}
+	result, err := r.Scan(ctx, q)
+	var part, rows float64
+	for _, g := range result.Groups {
+		v := g.Values
+		if rows += v[0]; v[1] > 0 && v[2] > 0 {
+			part += v[0] * v[1] / v[2]
+		}
+	}
+	return part / max(1, rows), err
 }
