@@ -497,10 +497,14 @@ func TestMarksAreReadAfterARestart(t *testing.T) {
 			return nil, nil, false
 		})
 	}
-	v, _, _ = k.open(dir)
+	v, l, _ := k.open(dir)
 	until(t, "partitions", func() bool { states, _ := v.Orders.Partitions(); return len(states) > 0 })
 	v.Orders.Progress() // as dashboards ask: before the copies are open
+	resyncs := func() (n int) { l.note(func() { n = l.resyncs }); return n }
+	before := resyncs()
 	close(asked)
+	// Subscriptions that began meanwhile have to read the rows on the disk.
+	until(t, "a resync", func() bool { return resyncs() > before || k.cluster == nil })
 	until(t, "the tables after a restart", ready(v))
 	if p, n := v.Orders.Progress(), v.Orders.Counters()["events"]; !p.Watermark.Time().Equal(noon) || n != 10*partitions {
 		t.Errorf("watermark %v, %d events", p.Watermark.Time(), n)

@@ -19,6 +19,7 @@ import { learn } from './learn.mjs'
 import { links } from './links.mjs'
 import { lists } from './lists.mjs'
 import { live } from './live.mjs'
+import { loading } from './loading.mjs'
 import { look } from './look.mjs'
 import { monitors } from './monitors.mjs'
 import { money } from './money.mjs'
@@ -59,7 +60,7 @@ describe('the dashboard', { concurrency: true }, () => {
   })
   // Each of the other tests starts its own weir.
   describe('on new shops', { concurrency: 1 }, () =>
-    void inOrder(setup, connections, reports, figures, home, smallShop, storybook))
+    void inOrder(setup, connections, reports, figures, home, smallShop, loading, storybook))
   describe('on imported and replayed orders', { concurrency: 1 }, () => void inOrder(importing, risk, questions, learn))
   describe('on the demo and a long history', { concurrency: 1 }, () => void inOrder(demo, hour, history, moving))
 })

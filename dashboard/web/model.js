@@ -40,7 +40,7 @@ export function spanOf(name, watermark, { first = 0, last = 0 } = {}) {
     const n = -(new Date(now + offset(now)).getUTCMonth() % months) - back * months
     return [startOfMonth(now, n), Math.min(startOfMonth(now, n + months), midnight)]
   }
-  if (name === 'today' || ms > (last ? DAY : 7 * DAY)) return [startOfDay(now, 1 - ms / DAY), midnight]
+  if (name === 'today' || ms > DAY) return [startOfDay(now, 1 - ms / DAY), midnight]
   const unit = ms < DAY ? 60e3 : HOUR, to = floorTo(now, unit) + unit
   return [to - ms, to]
 }

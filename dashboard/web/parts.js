@@ -171,7 +171,8 @@ export function words(f) {
   const since = f.state === 'stale' || f.catchingUp ? f.serverNow - 1000 * f.behindS : f.asOf
   if (since) return ['stale', 'clock', 'As of ' + timeOf(Math.min(since, f.asOf ?? since), f.serverNow), '']
   if (f.state !== 'live' || f.isOverdue) return ['rec', 'refresh', 'Loading', '']
-  if (f.isEmpty || f.endedAt || f.isImported)
+  if (f.isEmpty) return ['idle', 'clock', 'No orders yet', '']
+  if (f.endedAt || f.isImported)
     return ['idle', 'clock', 'No live orders', f.endedAt ? `· last order ${day(f.endedAt, true)}` : '']
   return ['live', 'dot', 'Live', '']
 }

@@ -96,6 +96,9 @@ export function ordersAt(watermark = watermarkOf(fresh.peek())) {
 function usualRange() {
   const own = pageOf(route.value.path[0])?.range, enough = catalogue.value.overview.range
   if (ordersAt().last) return 'all'
+  const hasWeeks = ordersAt().first < watermarkOf(fresh.peek()) - 14 * DAY
+  if (route.value.path[0] === 'overview' && enough === '7d' && hasWeeks && !catalogue.value.overview.demo)
+    return '30d' // a week of a small shop is mostly chance
   return !own || rangeOf(enough).ms > rangeOf(own).ms ? enough : own
 }
 

@@ -31,6 +31,6 @@ export function download(name, texts, type) {
 /** Saves a table. The byte order mark tells Excel that it is UTF-8. */
 export async function save(table) {
   const t = table(), { csv, time } = await import('./csv.js') // few visits need it
-  const now = time(Date.now()).slice(0, 16).replace(':', '')
-  download(`weir-${t.name}-${now}.csv`, ['\ufeff', csv({ ...t, warnings: material(t.warnings) })], 'text/csv;charset=utf-8')
+  const now = t.dated ? '' : '-' + time(Date.now()).slice(0, 16).replace(':', '')
+  download(`weir-${t.name}${now}.csv`, ['\ufeff', csv({ ...t, warnings: material(t.warnings) })], 'text/csv;charset=utf-8')
 }

@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"net/http"
+	"net/url"
 	"reflect"
 	"slices"
 	"strings"
@@ -25,6 +26,7 @@ import (
 	"weir/views/internal/tasks"
 	"weir/views/live"
 	"weir/views/live/livetest"
+	"weir/views/query"
 	"weir/views/query/querytest"
 	"weir/views/route"
 )
@@ -34,6 +36,8 @@ type site struct {
 	*world
 	t      *testing.T
 	writes atomic.Int64 // to all connections
+
+	isLoading atomic.Bool
 
 	mu    sync.Mutex
 	pages map[string]*stub
@@ -60,6 +64,7 @@ func openSite(t *testing.T) *site {
 	s := &site{t: t, world: start(t, live.Limits{}), pages: map[string]*stub{}}
 	server := &route.Server{Catalogue: querytest.Catalogue(), Metrics: s.Table, Now: time.Now,
 		Logger: slog.New(slog.DiscardHandler)}
+	server.Loading = func(*url.URL) func(query.Meta) bool { return func(query.Meta) bool { return s.isLoading.Load() } }
 	s.hub.Follow(server)
 	handler := server.Handler((&questions.Routes{Server: server}).Feature(), route.Feature{Routes: func(r route.Router) {
 		for name, follows := range map[string]route.Follows{"figures": route.OnOrders, "stores": 0,
@@ -429,6 +434,43 @@ func TestCostlyQuestionsSlowDownAndSaySo(t *testing.T) {
 		}
 		if time.Sleep(30 * time.Second); !c.State(requests[1]).OutdatedSince.IsZero() {
 			t.Error("it is still outdated in a quiet shop")
+		}
+	})
+}
+
+func TestAQuestionIsFreshAsSoonAsLoadingEnds(t *testing.T) {
+	inSite(t, func(t *testing.T, s *site) {
+		s.isLoading.Store(true)
+		s.edit("a", func(p *stub) {
+			p.body, p.cost = map[string]any{"meta": map[string]any{"loading": true}}, 20*time.Second
+		})
+		c := s.follow(figure)
+		time.Sleep(2 * time.Minute)
+		if n := s.asked("a"); n > 3 {
+			t.Errorf("it was asked %d times during loading", n)
+		}
+		s.edit("a", func(p *stub) { p.body, p.cost = "whole", 0 })
+		s.isLoading.Store(false)
+		if time.Sleep(1500 * time.Millisecond); c.State(figure).Body() != "whole" {
+			t.Fatalf("%+v", c.State(figure))
+		}
+		s.set("a", "next")
+		if time.Sleep(time.Second); c.State(figure).Body() != "next" || !c.State(figure).OutdatedSince.IsZero() {
+			t.Errorf("%+v", c.State(figure))
+		}
+	})
+}
+
+func TestOneStallCostsAQuestionOnlyAShortRest(t *testing.T) {
+	inSite(t, func(t *testing.T, s *site) {
+		c := s.follow(figure)
+		s.edit("a", func(p *stub) { p.cost = 30 * time.Second })
+		s.set("a", "stalled")
+		time.Sleep(31 * time.Second)
+		s.edit("a", func(p *stub) { p.cost = 0 })
+		s.set("a", "next")
+		if time.Sleep(12 * time.Second); c.State(figure).Body() != "next" {
+			t.Errorf("%+v", c.State(figure))
 		}
 	})
 }

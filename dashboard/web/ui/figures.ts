@@ -1,5 +1,6 @@
 // What figures are called, and which of two similar ones a page shows.
 import type * as api from 'weir/api'
+import { noteOf } from '../notes.js'
 import { figureOf } from '../range.js'
 import { sentence } from '../say.js'
 import { shop } from '../shop.js'
@@ -53,7 +54,7 @@ export const isOffered = (name: string) =>
   Object.keys(STAND_INS).some(one => shown(one) === name) || !(name in STAND_INS || figureOf(name)?.replaced_by)
 
 /** Recognizes the server's warning about the orders that sales leave out. */
-export const isAboutUnpaid = (warning: string) => warning.startsWith('Not known to be paid')
+export const isAboutUnpaid = (warning: string) => noteOf(warning)?.code === 'unpaid'
 
 /** Reports whether a figure of sales is empty although there are orders. It is unknown then, rather than 0. */
 export const isUnpaid = (answer?: api.Answer | null) =>

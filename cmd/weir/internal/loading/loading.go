@@ -28,7 +28,7 @@ type State struct {
 	Now, StartedAt time.Time
 	Zone           *time.Location
 	IsKafkaAway    bool
-	Facts          views.FactsStatus
+	Facts          func() views.FactsStatus
 	ImportAt       time.Time // when the newest unfinished import or undo began; zero without one
 
 	IsDemoStarting bool
@@ -56,7 +56,7 @@ func (s State) IsLoading(u *url.URL, m query.Meta) bool {
 	case s.IsDemoStarting, m.Loading, p.Present < p.Expected, s.isStarting() && (p.Expected == 0 || m.Partial):
 		return true
 	case !s.CompleteFrom.IsZero(): // whatever the backlog is, it has only earlier orders
-		return isFigure && s.reachesBack(params)
+		return isFigure && s.reachesBack(u)
 	case m.Partial && s.areFactsFilling(), isFigure && s.isImporting(m):
 		return true
 	}
@@ -67,7 +67,8 @@ func (s State) isStarting() bool { return s.Now.Sub(s.StartedAt) < stoppedAfter 
 
 // areFactsFilling ignores the lag of ClickHouse, whose sink may have stopped.
 func (s State) areFactsFilling() bool {
-	return !s.Facts.Complete || s.Facts.Loading || !s.Facts.ClickHouse && s.Facts.LagRecords >= backlog
+	f := s.Facts()
+	return !f.Complete || f.Loading || !f.ClickHouse && f.LagRecords >= backlog
 }
 
 func (s State) isWorking(m query.Meta) bool {
@@ -87,12 +88,13 @@ func (s State) isReadingHistory(m query.Meta) bool {
 }
 
 // reachesBack reports whether a question may read orders from before CompleteFrom.
-func (s State) reachesBack(params url.Values) bool {
+func (s State) reachesBack(u *url.URL) bool {
+	params := u.Query()
 	zone, err := query.ParseZone(params.Get("tz"))
 	if err != nil || !params.Has("tz") {
 		zone = s.Zone
 	}
 	from, err := query.ParseBoundIn(zone, "from", cmp.Or(params.Get("before_from"), params.Get("from")))
 	return err != nil || params.Has("compare") || from.At(0, s.Now).Time().Before(s.CompleteFrom) ||
-		strings.Contains(params.Encode(), "customer") // whether one is new depends on all earlier orders
+		strings.Contains(u.String(), "customer") // whether one is new depends on all earlier orders
 }

@@ -17,7 +17,7 @@ func (w *wiring) serveLoading() {
 			return nil
 		}
 		s := loading.State{Now: time.Now(), StartedAt: startedAt, Zone: w.routes.Catalogue.CurrentShop().Location(),
-			IsKafkaAway: w.status.KafkaAway(), Facts: w.tables.Facts.Status()}
+			IsKafkaAway: w.status.KafkaAway(), Facts: w.tables.Facts.Status}
 		if imports, ok := w.served.Register.(*register.Service); ok {
 			s.ImportAt = imports.UnfinishedSince()
 		}
