@@ -155,7 +155,7 @@ func TestBrowserShowsWhatChanges(t *testing.T) {
 	p.until("what was held", tileOf("Money captured"), "$421.00")
 
 	db.Present(6)
-	p.until("recovery", `document.querySelector('.fresh').textContent`, "Recovering· 75%")
+	p.until("recovery", `document.querySelector('.fresh').textContent.split('·')[0]`, "Loading")
 	db.Present(8)
 	p.until("no trouble", `document.querySelector('.fresh').textContent.split('·')[0]`, "Live")
 	p.mustFit()
@@ -171,7 +171,7 @@ func TestBrowserComesBackToARestartedServer(t *testing.T) {
 	p := startBrowser(t).open(s.url+"/overview?range=1h", 360, 780)
 	p.until("orders", tileOf("Orders"), "15")
 	s.stop()
-	p.until("the chip to tell", `document.querySelector('.fresh').textContent.startsWith('Reconnecting')`, "true")
+	p.until("the chip to tell", `document.querySelector('.fresh').textContent.startsWith('Offline')`, "true")
 	db.Count("orders", at, 5, 0, "eu", "DE", "web", "EUR")
 	s.start()
 	p.until("what changed meanwhile", tileOf("Orders"), "20")
@@ -197,7 +197,7 @@ func TestBrowserShowsAnEmptyShop(t *testing.T) {
 
 	s.Imported(&table.Imports{ImportedToMs: now.UnixMilli()})
 	p.visit(s.url + "/overview")
-	p.until("only an import", `document.querySelector('.fresh')?.textContent`, "Imported data· no live orders")
+	p.until("only an import", `document.querySelector('.fresh')?.textContent`, "No live orders")
 	p.visit(s.url + "/")
 	p.until("its Home", `document.querySelector('.today-state')?.textContent`, "Imported")
 	s.Imported(&table.Imports{ImportedToMs: now.UnixMilli(), LiveMs: now.UnixMilli()})
@@ -214,8 +214,7 @@ func TestBrowserTellsQuietFromStuck(t *testing.T) {
 	db.Watermark(now)
 	s := serve(t, db, "127.0.0.1:0")
 	p := startBrowser(t).open(s.url+"/overview", 360, 780)
-	// A phone hides the chip's second part, so innerText wouldn't have it.
-	const chip = `document.querySelector('.fresh').textContent.replace(/\s*·/, '\n·')`
+	const chip = `document.querySelector('.fresh').textContent.replace(/\d\d:\d\d$/, 'then')`
 	const filled = `!!document.querySelector('.fresh .i.f')`
 	const strips = `document.querySelectorAll('main > .strip.warn').length`
 	for _, is := range []struct {
@@ -223,14 +222,14 @@ func TestBrowserTellsQuietFromStuck(t *testing.T) {
 		asOf, caughtUpAt           time.Duration // ago
 		chip, filled, strips, says string
 	}{
-		{"a busy shop", -time.Hour, -time.Hour, "Live\n· 0.0 s behind", "true", "0", ""},
-		{"a backlog", -time.Hour, 12 * time.Minute, "Behind\n· 12 min, catching up", "false", "0",
+		{"a busy shop", -time.Hour, -time.Hour, "Live", "true", "0", ""},
+		{"a backlog", -time.Hour, 12 * time.Minute, "As of then", "false", "0",
 			"weir is working through a backlog, so the latest numbers will still rise. See System health for details."},
-		{"a quiet shop", 12 * time.Minute, -time.Hour, "Live\n· quiet for 12 min", "false", "0",
+		{"a quiet shop", 12 * time.Minute, -time.Hour, "Live", "true", "0",
 			"All events have been processed. The shop isn’t sending new ones."},
-		{"records that wait", 12 * time.Minute, 11 * time.Second, "Stale\n· 12 min", "false", "some",
+		{"records that wait", 12 * time.Minute, 11 * time.Second, "As of then", "false", "some",
 			"Events are waiting to be processed, or the delay is unknown. See System health for details."},
-		{"a quiet shop", 3 * time.Hour, -time.Hour, "Live\n· quiet for 3 h", "false", "0",
+		{"a quiet shop", 3 * time.Hour, -time.Hour, "Live", "true", "0",
 			"All events have been processed. The shop isn’t sending new ones."},
 	} {
 		db.Written(time.Now().Add(-is.asOf), time.Now().Add(-is.caughtUpAt))

@@ -135,7 +135,7 @@ export function figures(context) {
         route => route.fulfill({ contentType: 'application/json', body: '{"series":[' }))
       await wall.goto(shop.url + '/?wall=1')
       await shows(wall, 'the failure', text('.today-notes'), /Sales: couldn’t refresh/)
-      await shows(wall, 'the wall’s state', text('.wall .fresh'), 'Incomplete· retrying')
+      await shows(wall, 'the wall’s state', text('.wall .fresh'), 'Loading· retrying')
       await release()
       await shows(page, 'Sales before the last sale', text('.today-facts dd'), '€365.00')
       await send(LAST_SALE)

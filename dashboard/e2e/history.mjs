@@ -224,7 +224,7 @@ export const history = at =>
       await drawn(page)
       const first = scans
       await page.clock.fastForward('15:00')
-      await page.waitForSelector('.as-of') // the page has noticed the time
+      await page.clock.runFor(2000) // the page notices the time
       assert.match(await saved(page, 'p-chart'), /\d\r\n\r\nNote: Some are missing\.$/)
       assert.equal(scans, first)
       await close(page)

@@ -62,10 +62,10 @@ export function live(at) {
     const before = await agreed(page, shop)
     page.serverAway = true
     await shop.crash()
-    await shows(page, 'the chip', chip, /^Reconnecting(in \d+ s|now)$/)
+    await shows(page, 'the chip', chip, /^Offline· (reconnecting|as of \d\d:\d\d)$/)
     assert.match(await page.evaluate(created), /^[1-9][\d,]*$/, 'the last values stay')
     await shop.start()
-    await shows(page, 'the chip', chip, /^(Old data|Stale)/)
+    await shows(page, 'the chip', chip, /^(No live orders|As of)/)
     page.serverAway = false
     await shop.send(shop.next(150))
     assert.notEqual(await agreed(page, shop), before)

@@ -4,7 +4,7 @@ import { until } from './shop.mjs'
 const HONEST = 6, CARD_TESTS = 12
 
 /** What the top bar says about the shared shop, whose orders are months old. */
-export const OLD_DATA = /^Old data· last order \d+ Mar 2026$/
+export const OLD_DATA = /^No live orders· last order \d+ Mar 2026$/
 
 /** The number of checkouts that `pages` asks about. */
 export const CHECKOUTS = 1 + HONEST + CARD_TESTS

@@ -13,7 +13,7 @@ async function openBlank(browser) {
 }
 
 export function recovery(at) {
-  test('a figure that is behind says so, and so does the header; a hanging request is overtaken', async () => {
+  test('the header alone says that a figure is behind; a hanging request is overtaken', async () => {
     const { browser, shop } = at(), page = await openBlank(browser)
     const release = await mock(page, '**/v1/metrics/net_sales?*window=all*', route => route.continue())
     await page.route('**/v1/metrics/net_sales?*window=1h*', () => {})
@@ -21,7 +21,7 @@ export function recovery(at) {
     await shows(page, 'the total', text('.metric-total b'), /^€\d/)
     await page.clock.fastForward(6000)
     await shows(page, 'the header', chip, /^As of \d\d:\d\d$/)
-    await shows(page, 'the panel', text('[aria-labelledby=p-chart] .as-of'), /^as of \d\d:\d\d$/)
+    await shows(page, 'the panel', text('.as-of'), undefined)
     assert.deepEqual(await accessible(page, 'a panel that is behind'), [])
     await release()
     await shows(page, 'the header', chip, OLD_DATA)
@@ -34,7 +34,7 @@ export function recovery(at) {
     const release = await mock(page, '**/v1/lists', route => route.fulfill({ json: { lists: [null] } }))
     await page.goto(shop.url + '/lists')
     await shows(page, 'the page', text('.state b'), 'Couldn’t show this')
-    await shows(page, 'the header', chip, /^Incomplete/)
+    await shows(page, 'the header', chip, 'Loading· retrying')
     await release()
     await page.clock.fastForward(5000)
     await shows(page, 'the page', text('h1'), 'Lists')
@@ -44,7 +44,7 @@ export function recovery(at) {
     await page.route('**/*.js', route => route.abort())
     await navigate(page, '/rules')
     await shows(page, 'the page', text('.state b'), 'Couldn’t load this page')
-    await shows(page, 'the header', chip, /^Incomplete/)
+    await shows(page, 'the header', chip, 'Loading· retrying')
     await page.unroute('**/*.js')
     await shows(page, 'the page', text('h1'), 'Rules')
     await close(page)

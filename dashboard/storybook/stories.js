@@ -35,16 +35,16 @@ const click = word => page => page.click(word)
 /** name → [what it shows, how the server behaves, what is done on the page when it has drawn]. Of the words, those of the chip. */
 export const STATES = {
   live: { chip: /^Live/ },
-  loading: { chip: /^(Live|Connecting|Loading)/, server: { rest: 'never' } },
+  loading: { chip: /^(Live|Loading)/, server: { rest: 'never' } },
   empty: { chip: /^No orders yet/, server: { body: empty, isEmptied: true } },
-  quiet: { chip: /^Live· quiet for 12 min/, server: { meta: m => ({ ...m, as_of: earlier(m.as_of, 12 * 60e3) }) } },
-  stale: { chip: /^Stale/, server: { meta: m => ({ ...m, as_of: earlier(m.as_of, 14_000), caught_up_at: earlier(m.as_of, 14_000), lag_records: 421 }) } },
-  recovering: { chip: /^Recovering/, server: { meta: m => ({ ...m, lag_records: 98_233, partitions: { present: 9, expected: 12 } }) } },
-  reconnecting: { chip: /^Reconnecting/, then: page => page.away(1006) },
+  quiet: { chip: /^Live$/, server: { meta: m => ({ ...m, as_of: earlier(m.as_of, 12 * 60e3) }) } },
+  stale: { chip: /^As of/, server: { meta: m => ({ ...m, as_of: earlier(m.as_of, 14_000), caught_up_at: earlier(m.as_of, 14_000), lag_records: 421 }) } },
+  recovering: { chip: /^Loading/, server: { meta: m => ({ ...m, lag_records: 98_233, partitions: { present: 9, expected: 12 } }) } },
+  reconnecting: { chip: /^Offline/, then: page => page.away(1006) },
   offline: { chip: /^Offline/, then: page => page.away(4401) },
   paused: { chip: /^/, then: page => page.key('p') },
   behind: { chip: /^As of/, server: { isBehind: true } },
-  error: { chip: /^Incomplete/, server: { rest: 'error' } },
+  error: { chip: /^Loading· retrying/, server: { rest: 'error' } },
   long: { chip: /^Live/, server: { body: long } },
   huge: { chip: /^Live/, server: { body: huge } },
 }
