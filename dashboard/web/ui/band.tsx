@@ -103,7 +103,12 @@ function runs<T>(list: (T | null)[]): T[][] {
 }
 
 const trace = (run: XY[]) => 'M' + run.map(([x, y]) => `${x.toFixed(1)} ${y.toFixed(1)}`).join('L') + 'h.01'
-const line = (list: (XY | null)[]) => runs(list).map(trace).join('')
+/** A point without neighbors would hardly show, so it becomes a small circle. */
+const LONE = 'm-1 0a1 1 0 1 0 0-.1'
+const line = (list: (XY | null)[]) =>
+  runs(list)
+    .map(run => trace(run) + (run.length > 1 ? '' : LONE))
+    .join('')
 const area = (list: ([upper: XY, lower: XY] | null)[]) =>
   runs(list)
     .map(run => trace([...run.map(p => p[0]), ...run.map(p => p[1]).reverse()]) + 'z')
@@ -286,7 +291,7 @@ function Plot(props: BandProps & { slots: Slot[]; frame: ReturnType<typeof frame
       affected(s) && s.normal && s.value != null ? [xy(s, Math.max(s.value, s.normal.low))!, xy(s, s.value)!] : null,
     ),
   )
-  const anchor = (at: number) => (at < 24 ? 'start' : at > right - 20 ? 'end' : 'middle')
+  const anchor = (at: number) => (at < 24 ? 'start' : at > right - 8 ? 'end' : 'middle')
   // A day or a month is named below its point, and a time at its moment.
   const tick = (t: number) => x(step >= DAY && Math.round(step / DAY) !== 7 ? t + step / 2 : t)
   const visible = (t: number) => t >= first && t < end

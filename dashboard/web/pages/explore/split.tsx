@@ -4,7 +4,7 @@ import { route, set } from '../../router.js'
 import { lazy } from '../../ui/lazy.js'
 import { Breakdown } from '../../ui/metric/breakdown.js'
 import { Pick, addressWith, change, zoom } from '../../ui/metric/controls.js'
-import { DRAWINGS, drawingsOf } from '../../ui/metric/drawings.js'
+import { DRAWINGS, drawingsOf, isSequence } from '../../ui/metric/drawings.js'
 import type { Drawing } from '../../ui/metric/drawings.js'
 import { FieldOptions } from '../../ui/metric/fields.js'
 import type { Catalogue } from '../../ui/metric/load.js'
@@ -57,8 +57,8 @@ export function Split({ view, draw, catalogue, when }: Props & { catalogue: Cata
   return (
     <>
       {!isList && <PicturePanel frame={{ ...frame, id: 'p-picture' }} {...{ view, catalogue, draw }} onPick={zoom} />}
-      {/* Lines have only the largest values, so the list of all follows them. */}
-      {(isList || draw === 'lines') && (
+      {/* A picture has only the largest values, and no changes, so the list follows it. */}
+      {(isList || !view.by.some(isSequence)) && (
         <Breakdown
           frame={{ ...frame, id: 'p-breakdown', ...(!isList && { title: 'Breakdown', what: '' }) }}
           view={view}

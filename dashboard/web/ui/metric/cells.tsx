@@ -39,9 +39,12 @@ const useBox = useSize as () => [{ current: HTMLDivElement | null }, number[]]
 function shadesOf(cells: Cell[], isAverage: boolean) {
   const values = cells.flatMap(cell => cell.value ?? [])
   // Rates often differ by a few points, which a scale from zero would hide.
-  const [low, high] = [isAverage && values.length ? Math.min(...values) : 0, Math.max(0, ...values)]
+  const low = isAverage && values.length ? Math.min(...values) : 0
+  // One flash sale would leave all other cells in the palest shade, so the scale ends a little above most of them.
+  const largest = values.filter(value => value > 0).sort((a, b) => b - a)
+  const high = largest.find(value => value <= 2 * largest[Math.floor(largest.length / 20)]) ?? 0
   const shareOf = ({ value }: Cell) =>
-    value == null || (value <= 0 && !isAverage) ? 0 : Math.max(0.01, (value - low) / (high - low || 1))
+    value == null || (value <= 0 && !isAverage) ? 0 : Math.max(0.01, Math.min(1, (value - low) / (high - low || 1)))
   return { low, high, shareOf }
 }
 
@@ -184,7 +187,7 @@ export function HeatMap({ axes: [rows, columns], cellOf, format, label, unit, is
         {Array.from({ length: SHADES }, (_, i) => (
           <i class={'shade-' + (i + 1)} />
         ))}
-        <span>{format(high)}</span>
+        <span>{format(high) + (peak.value! > high ? '+' : '')}</span>
       </div>
     </div>
   )

@@ -1,5 +1,6 @@
 // The ways to draw a split, and which of them suit its fields. Pure.
 import { overlaps } from './period.js'
+import { isAverage } from './view.js'
 import type { View } from './view.js'
 
 export const DRAWINGS = { lines: 'Lines', bars: 'Bars', heat: 'Heat map', pivot: 'Table', list: 'List' }
@@ -18,5 +19,7 @@ export function drawingsOf({ metric, by }: Pick<View, 'metric' | 'by'>): Drawing
   if (!by.length || overlaps(metric) || (metric.unit === 'money' && by.includes('currency'))) return ['list']
   if (by.length > 1) return by.includes('hour_of_day') ? ['heat', 'pivot', 'list'] : ['pivot', 'heat', 'list']
   if (isSequence(by[0])) return ['bars', 'list']
-  return isRanking(by[0]) ? ['list', 'bars', 'lines'] : ['lines', 'bars', 'list']
+  if (isRanking(by[0])) return ['list', 'bars', 'lines']
+  // The rate of a small group jumps from step to step.
+  return isAverage({ metric }) ? ['bars', 'lines', 'list'] : ['lines', 'bars', 'list']
 }

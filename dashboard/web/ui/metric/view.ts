@@ -83,7 +83,7 @@ function usualBreakdown({ name, labels, factsOnly, table }: Metric, where: Filte
 }
 
 /** Reports whether a metric's value is per event, such as a rate or a median, rather than a total. */
-export const isAverage = ({ metric }: View) => metric.kind === 'ratio' || metric.kind === 'quantiles'
+export const isAverage = ({ metric }: Pick<View, 'metric'>) => metric.kind === 'ratio' || metric.kind === 'quantiles'
 
 /** Reports whether the values of adjacent windows add up. */
 export const isAdditive = (m: api.MetricInfo) => ['count', 'sum', 'top'].includes(m.kind)
