@@ -173,6 +173,7 @@ func TestBrowserWritesANewRule(t *testing.T) {
 	s := d.serve(t, "127.0.0.1:0", serving(b))
 	p := startBrowser(t).asAna(360, 780)
 	p.visit(s.url + "/rules/new")
+	p.click(`button:text-is("Edit as YAML")`)
 	p.until("a text to begin with", `document.querySelector('textarea')?.value.split('\n')[0]`, "id: new_rule")
 	p.mustFit()
 	p.mustBeNamed()

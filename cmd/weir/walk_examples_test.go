@@ -150,7 +150,9 @@ var examples = map[string]example{
 	"get-incident":   {paths: []string{"/v1/incidents/unknown"}, status: http.StatusNotFound},
 	"decide-incident": {paths: []string{"/v1/incidents/unknown/decisions"}, body: `{"decision":"undo"}`,
 		status: http.StatusNotFound},
-	"delete-mark": {paths: []string{"/v1/marks/unknown"}, status: http.StatusNotFound},
+	"create-silence": {body: `{"for":"30m"}`},
+	"delete-silence": {paths: []string{"/v1/silences/unknown"}, status: http.StatusNotFound},
+	"delete-mark":    {paths: []string{"/v1/marks/unknown"}, status: http.StatusNotFound},
 
 	"get-dead-letter":     {paths: []string{"/v1/dead-letters/{letter}"}},
 	"replay-dead-letters": {body: `{"reason":["bad_money"],"author":"ann"}`},

@@ -27,7 +27,9 @@ export function monitors(at) {
     await page.click('a:has-text("Orders above 900000")')
     assert.deepEqual(await saved(), [['orders_above', '900000', 1]])
 
-    await page.fill('textarea', (await page.inputValue('textarea')).replace('limit: 900000', 'limit: 800000'))
+    await page.click('text=Edit as YAML')
+    const yaml = (await page.inputValue('textarea')).replace('limit: 900000', 'limit: 800000')
+    await page.fill('textarea', yaml.replace('for: 1h', 'for: 90m\n# not urgent\nseverity: low'))
     await page.click('.head .pri')
     await page.fill('dialog[open] input', 'sooner')
     await page.click('dialog[open] .pri')
@@ -40,6 +42,32 @@ export function monitors(at) {
     assert.deepEqual([paused.paused, paused.quiet_hours, paused.recovery_limit], [true, '22:00-07:00', '700000'])
     await page.click('button:has-text("Resume monitor")')
     await shows(page, 'the notice', text('.toast > span'), /version 4 is on$/)
+
+    const definition = async () => (await shop.get('/v1/monitors/orders_above')).monitor.text
+    const before = await definition()
+    await page.reload()
+    await page.click('button:text-is("Edit")')
+    await page.fill('[aria-label=Limit]', '750000')
+    await page.click('dialog .pri')
+    await shows(page, 'the notice', text('.toast > span'), 'Monitor saved')
+    assert.equal(await definition(), before.replace('800000', '750000'))
+
+    await page.click('button:text-is("Silence")')
+    await page.click('dialog .pri')
+    await shows(page, 'the silence', text('.silence .pill'), /^Silenced until .*\d\d:\d\d$/)
+    await page.click('button:text-is("Unsilence")')
+    await page.click('button:text-is("Silence")')
+    await page.click('text=Choose the start and end')
+    const day = new Date(Date.now() + 2 * 86400e3).toISOString().slice(0, 10)
+    await page.getByLabel('From (').fill(day + 'T02:00')
+    await page.getByLabel('Until (').fill(day + 'T04:00')
+    assert.deepEqual(await accessible(page, 'Silence'), [], 'axe')
+    await page.click('dialog .pri')
+    await shows(page, 'the plan', text('.silence .pill'), /^Silence planned for .* 02:00 to .* 04:00$/)
+    assert.deepEqual((await shop.get('/v1/silences')).silences.map(s => [s.monitor, s.from, s.author]),
+      [['orders_above', day + 'T02:00:00Z', 'ana']])
+    await page.click('button:text-is("Cancel")')
+    await shows(page, 'the notice', text('.toast > span'), 'Silence cancelled')
 
     await page.click('button:has-text("Remove")')
     await shows(page, 'the warning', text('.strip.warn b'), 'This monitor was removed.')

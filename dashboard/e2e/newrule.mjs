@@ -1,4 +1,4 @@
-// From a case to a rule: the draft, its preview, completion, and starting it in shadow.
+// New rules: one condition in words, the draft from a case, its preview, completion, and starting it in shadow.
 import test from 'node:test'
 import assert from 'node:assert/strict'
 import { accessible, close, fits, open, shows, text } from './browser.mjs'
@@ -8,7 +8,65 @@ const yaml = `document.querySelector('textarea')?.value`
 const status = text('[aria-labelledby=p-back] .pill')
 const chosen = `document.querySelector('.curve :checked')?.ariaLabel`
 
+const LARGE = 'approx(total, "EUR") > 500'
+/** What people type, and what it means. Nothing is guessed. */
+const PHRASES = {
+  'orders over 500 from Brazil': LARGE + ' and country == "BR"',
+  'if the amount is greater than €500 and the country is brazil': LARGE + ' and country == "BR"',
+  'total>500 and country = BR': LARGE + ' and country == "BR"',
+  'from Germany, the UK or Trinidad & Tobago over $1,000.50':
+    'country in ["DE", "GB", "TT"] and approx(total, "USD") > 1000.50',
+  'country is not Niger or Nigeria or total over 500': 'country not in ["NE", "NG"] or ' + LARGE,
+  'items over 3 and under 10': 'units > 3 and units < 10',
+  'more than 5 items': 'units > 5',
+  'coupon is STAFF50 or channel is app': 'lower(coupon) == "staff50" or channel == "app"',
+  'shipping country is not billing country': 'shipping_country != billing_country',
+  'guests with account age under 1 day': 'terms.buyer == "guest" and customer_age < 1d',
+  "customer's orders in an hour is at least 5": 'count(1h, customer) >= 5',
+  'over 500 from Brasil': '', 'over 1.000': '', 'over 5k': '', 'over 500 except from Brazil': '', 'over 500 and': '',
+  'country is': '', 'coupon is not': '', 'account age under 3': '',
+}
+
 export function newRule(at) {
+  test('a sentence becomes a rule that stops a buyer, until the buyer is allowed', async () => {
+    const { browser, shop } = at()
+    const page = await open(browser, shop.url + '/rules/new', { author: 'ana' })
+    const read = await page.evaluate(async texts => {
+      const { inWords, translate } = await import('/pages/rules/phrases.js')
+      return texts.map(text => translate(text, 'EUR').code).map(code => code && inWords(code) !== code && code)
+    }, Object.keys(PHRASES))
+    assert.deepEqual(read, Object.values(PHRASES))
+
+    await page.getByLabel('Condition').pressSequentially('review orders over 500 from Braz')
+    await shows(page, 'the suggestion', text('.completion [aria-selected=true] b'), /^Brazil/)
+    await page.keyboard.press('Enter')
+    const words = 'total is over 500 EUR and country is Brazil'
+    await shows(page, 'its meaning', text('.condition [role=status]'), `Review if ${words}.`)
+    await shows(page, 'its test', text('.preview b'), /^Matches \d+ of [1-9]/)
+    await page.click('button:text-is("Turn on")')
+    await shows(page, 'its state', text('.head .pill'), 'Live')
+    await shows(page, 'the saved rule', yaml, words)
+
+    let n = 0
+    const checkOut = (action, dryRun = true) => until('the checkout answers ' + action, async () => {
+      const order = { order_id: 'rio-' + ++n, customer_id: 'rio', country: 'BR', currency: 'EUR', total: '501' }
+      const answer = await shop.post('/v1/decide?dry_run=' + dryRun, { order })
+      return [answer.action === action, answer]
+    })
+    await checkOut('review')
+    const rule = '/v1' + new URL(page.url()).pathname
+    const { id } = await checkOut('review', false)
+    await until('the answer is stored', () => shop.get('/v1/assessments/' + id))
+    await page.goto(`${shop.url}/decisions/${id}`)
+    await page.click('text=Allow this customer')
+    await page.click('button:text-is("Allow")')
+    await checkOut('approve')
+    await page.click('text=Stop allowing')
+    await checkOut('review')
+    await close(page)
+    await shop.post(rule + '/state', { state: 'retired', author: 'ana' })
+  })
+
   test('a case becomes a rule in shadow, with the threshold chosen on its curve', async () => {
     const { browser, shop } = at()
     const draft = await until('a case with a pattern', async () => {
@@ -58,6 +116,7 @@ export function newRule(at) {
     const { browser, shop } = at()
     const page = await open(browser, shop.url + '/rules/new', { author: 'ana' })
     const offered = text('.completion [aria-selected=true] b')
+    await page.click('text=Edit as YAML')
     await page.fill('textarea', 'id: card_testing_ip\nstate: shadow\nwhen: ')
     for (const [typed, term, key] of [['customer_a', 'customer_age', 'Enter'], [' < 1d and ip in @tr', '@trusted_networks', 'Tab'],
       ['\n  and orders_of_em', /^orders_of_email/, 'Enter']]) {

@@ -13,12 +13,13 @@ import (
 	"weir/views/normal"
 )
 
-// Keys in the topic of incidents. Only the publisher writes incidents and the verdict. Any view server writes decisions
-// and marks, so they have keys of their own.
+// Keys in the topic of incidents. Only the publisher writes incidents and the verdict. Any view server writes
+// decisions, marks and silences, so they have keys of their own.
 const (
 	incidentKey = "incident:"
 	decisionKey = "decision:"
 	markKey     = "mark:"
+	silenceKey  = "silence:"
 	verdictKey  = "verdict"
 )
 
@@ -46,6 +47,8 @@ type record struct {
 	Events   int              `json:"events"`             // how many events have been published about it
 	Firing   bool             `json:"firing"`             // the latest of these events said that it is open
 	EndedAt  time.Time        `json:"ended_at,omitzero"`  // by the wall clock, for retention
+	// Silenced is set if the incident was silenced while firing. Receivers are reminded when that ends.
+	Silenced bool `json:"silenced,omitempty"`
 }
 
 // verdict is the result of the latest check.
@@ -65,6 +68,7 @@ type contents struct {
 	records   map[string]*record
 	decisions map[string]*IncidentDecision // by incident
 	marks     map[string]*Mark
+	silences  map[string]*IncidentSilence
 	verdict   verdict
 
 	imports *table.Imports // as of the last check, and not in the topic; nil if nothing was imported
@@ -86,7 +90,7 @@ func (b *book) reset() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.contents = contents{records: map[string]*record{}, decisions: map[string]*IncidentDecision{},
-		marks: map[string]*Mark{}}
+		marks: map[string]*Mark{}, silences: map[string]*IncidentSilence{}}
 }
 
 // apply stores one record of the topic, or deletes its key if value is nil. It ignores unknown keys, which a newer
@@ -102,6 +106,9 @@ func (b *book) apply(key string, value []byte) error {
 	}
 	if id, ok := strings.CutPrefix(key, markKey); ok {
 		return store(b.marks, id, value)
+	}
+	if id, ok := strings.CutPrefix(key, silenceKey); ok {
+		return store(b.silences, id, value)
 	}
 	if key == verdictKey {
 		b.verdict = verdict{}
@@ -131,8 +138,8 @@ func (b *book) snapshot() *contents {
 }
 
 func (c *contents) clone() *contents {
-	return &contents{maps.Clone(c.records), maps.Clone(c.decisions), maps.Clone(c.marks), c.verdict,
-		c.imports}
+	return &contents{maps.Clone(c.records), maps.Clone(c.decisions), maps.Clone(c.marks), maps.Clone(c.silences),
+		c.verdict, c.imports}
 }
 
 // A mark is shown with an incident if it is at most marksBefore older, or marksAfter newer, than the incident's start.
@@ -148,10 +155,10 @@ func (c *contents) isOpen(r *record) bool {
 	return r.Incident.EndedAt == nil && c.decisions[r.Incident.ID] == nil
 }
 
-// view returns an incident as people see it: with its status, decision and marks.
-func (c *contents) view(r *record) Incident {
+// view returns an incident as people see it: with its status, decision, silence and marks.
+func (c *contents) view(r *record, now time.Time) Incident {
 	in := r.Incident
-	in.Status, in.Decision = StatusOpen, c.decisions[in.ID]
+	in.Status, in.Decision, in.Silence = StatusOpen, c.decisions[in.ID], c.silenceOf(r, now)
 	if !c.isOpen(r) {
 		in.Status = StatusResolved
 		if in.EndedAt == nil {
@@ -196,7 +203,8 @@ func MarkOf(key string, value []byte) (id string, m *Mark) {
 }
 
 // Announced decodes a record of the topic of incidents for receivers that mirror its state. It reports whether they
-// were notified that the incident is open. The incident is nil if they were never notified of this record.
+// were notified that the incident is open, and it isn't silenced. The incident is nil if they were never notified of
+// this record.
 func Announced(key string, value []byte) (in *Incident, firing bool, err error) {
 	if _, ok := incidentOfKey(key); !ok || value == nil {
 		return nil, false, nil
@@ -205,5 +213,5 @@ func Announced(key string, value []byte) (in *Incident, firing bool, err error) 
 	if err := json.Unmarshal(value, &r); err != nil || r.Events == 0 {
 		return nil, false, err
 	}
-	return &r.Incident, r.Firing, nil
+	return &r.Incident, r.Firing && !r.Silenced, nil
 }

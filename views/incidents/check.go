@@ -76,7 +76,7 @@ func (k *checker) checkPast(c *contents, before, now time.Time) error {
 func (c *contents) put(in Incident, detected *normal.Incident, now time.Time) {
 	r := record{Incident: in, Detected: detected}
 	if old := c.records[in.ID]; old != nil {
-		r.Events, r.Firing, r.EndedAt = old.Events, old.Firing, old.EndedAt
+		r.Events, r.Firing, r.Silenced, r.EndedAt = old.Events, old.Firing, old.Silenced, old.EndedAt
 	}
 	if in.EndedAt == nil {
 		r.EndedAt = time.Time{}
@@ -104,6 +104,7 @@ func (c *contents) prune(now time.Time) {
 		}
 	}
 	maps.DeleteFunc(c.decisions, func(id string, _ *IncidentDecision) bool { return c.records[id] == nil })
+	maps.DeleteFunc(c.silences, func(_ string, s *IncidentSilence) bool { return !s.Until.After(now) })
 	if extra := len(c.marks) - maxMarks; extra > 0 {
 		for _, m := range c.marksIn(time.Time{}, time.Time{})[:extra] {
 			delete(c.marks, m.ID)
@@ -120,7 +121,7 @@ type change struct {
 // changesSince returns the records that turn an earlier snapshot into c.
 func (c *contents) changesSince(before *contents) ([]change, error) {
 	changes := slices.Concat(deleted(decisionKey, before.decisions, c.decisions),
-		deleted(markKey, before.marks, c.marks))
+		deleted(markKey, before.marks, c.marks), deleted(silenceKey, before.silences, c.silences))
 	for _, gone := range deleted("", before.records, c.records) {
 		changes = append(changes, change{key: keyOfIncident(gone.key)})
 	}

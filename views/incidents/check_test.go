@@ -96,7 +96,7 @@ func (s *testShop) step(t *testing.T, m moment) string {
 		t.Fatal(err)
 	}
 	var kinds []string
-	for _, e := range s.announceAll("events", m) {
+	for _, e := range s.announceAll("events", m, m.at) {
 		kinds = append(kinds, strings.TrimPrefix(e.Type, "weir.incident."))
 	}
 	return strings.Join(kinds, " ")

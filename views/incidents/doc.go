@@ -16,6 +16,7 @@
 //	detected.go   incidents that the detector finds
 //	monitored.go  incidents that monitors open (monitored_payments.go: their failed payments)
 //	problems.go   incidents of weir's own connections; pure
+//	silences.go   which incidents are silenced; pure (silence_routes.go: their routes)
 //	words.go      titles and summaries; pure (countries.go: country names)
 //	publisher.go  election, fencing and transactions (Kafka)
 //	service.go    what the API reads and writes

@@ -12,7 +12,7 @@ import (
 const (
 	TypeOpened   = "weir.incident.opened"
 	TypeResolved = "weir.incident.resolved" // it is over, or someone has dismissed it
-	TypeReopened = "weir.incident.reopened" // its dismissal was undone
+	TypeReopened = "weir.incident.reopened" // its dismissal was undone, or it is still open after a silence
 )
 
 // Event is a CloudEvent 1.0 in structured JSON. Its id is the incident's id, a slash, and a sequence number.
@@ -28,23 +28,29 @@ type Event struct {
 }
 
 // announceAll returns the events that bring receivers up to date, and notes them in the incidents' records. An incident
-// is only opened for receivers at a live moment, but it is resolved for them at any.
-func (c *contents) announceAll(topic string, m moment) (events []*Event) {
+// is only opened for receivers at a live moment outside a silence. It is resolved for them at any, or a pager would
+// keep escalating it.
+func (c *contents) announceAll(topic string, m moment, now time.Time) (events []*Event) {
 	for _, id := range slices.Sorted(maps.Keys(c.records)) {
 		open := c.isOpen(c.records[id])
 		isHistory := !c.records[id].isProblem() && (!m.live || isOfImport(&c.records[id].Incident, c.imports))
-		if open == c.records[id].Firing || open && isHistory {
+		r, kind := *c.records[id], TypeResolved
+		if c.silenceOf(&r, now) != nil {
+			r.Silenced = r.Firing
+			c.records[id] = &r
 			continue
 		}
-		r, kind := *c.records[id], TypeResolved
+		if open == r.Firing && !r.Silenced || open && isHistory {
+			continue
+		}
 		if open && r.Events == 0 {
 			kind = TypeOpened
 		} else if open {
 			kind = TypeReopened
 		}
-		r.Events, r.Firing = r.Events+1, open
+		r.Events, r.Firing, r.Silenced = r.Events+1, open, false
 		c.records[id] = &r
-		in, at := c.view(&r), m.at
+		in, at := c.view(&r, now), m.at
 		if r.isProblem() {
 			at = *cmp.Or(in.EndedAt, &in.OpenedAt)
 		}

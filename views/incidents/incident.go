@@ -79,6 +79,7 @@ type Incident struct {
 	Marks    []Mark            `json:"marks" doc:"marks from the hour before it began"`
 	Orders   string            `json:"orders" doc:"query string for GET /v1/orders that lists the affected orders; empty if there are none to list"`
 	Decision *IncidentDecision `json:"decision" doc:"null unless someone has decided that it isn't a problem"`
+	Silence  *IncidentSilence  `json:"silence,omitempty" doc:"present while it is open and silenced"`
 }
 
 // IncidentActual is what happened since an incident began.

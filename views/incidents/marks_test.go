@@ -10,7 +10,7 @@ func TestAMonitorsIncidentShowsMarksUntilItOpened(t *testing.T) {
 	c := &contents{marks: map[string]*Mark{"m-1": {Time: opened.Add(-2 * time.Minute)}}}
 	for monitor, want := range map[string]int{"many_orders": 1, "": 0} {
 		r := &record{Incident: Incident{Monitor: monitor, Since: opened.Add(-time.Hour), OpenedAt: opened}}
-		if got := len(c.view(r).Marks); got != want {
+		if got := len(c.view(r, noon).Marks); got != want {
 			t.Errorf("monitor %q: got %d marks, want %d", monitor, got, want)
 		}
 	}

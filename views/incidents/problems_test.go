@@ -18,7 +18,7 @@ func TestAProblemIsAnnouncedOnceAlsoWhileNoEventsArrive(t *testing.T) {
 		now = now.Add(time.Minute)
 		c.takeProblems(step.problems, now)
 		got := ""
-		for _, e := range c.announceAll("events", moment{}) {
+		for _, e := range c.announceAll("events", moment{}, noon) {
 			if got += e.Type; !e.Time.Equal(now) {
 				t.Errorf("step %d: the event's time is %v", i, e.Time)
 			}

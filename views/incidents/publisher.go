@@ -36,7 +36,8 @@ func (s *Service) publish(ctx context.Context, term election.Term[*book]) error 
 	// From here on the publisher applies its own writes. Reading them back later would undo newer ones.
 	take := term.Follower.Take
 	term.Follower.Take = func(r *kgo.Record) {
-		if key := string(r.Key); strings.HasPrefix(key, decisionKey) || strings.HasPrefix(key, markKey) {
+		switch kind, _, _ := strings.Cut(string(r.Key), ":"); kind + ":" {
+		case decisionKey, markKey, silenceKey:
 			take(r)
 		}
 	}
@@ -76,7 +77,7 @@ func (s *Service) checkRepeatedly(ctx context.Context, b *book, write func([]cha
 				after.takeProblems(problems, now)
 			}
 		}
-		events := after.announceAll(s.cfg.Events.Name, m)
+		events := after.announceAll(s.cfg.Events.Name, m, now)
 		after.prune(now)
 		changes, err := after.changesSince(before)
 		if err == nil && len(changes) > 0 {

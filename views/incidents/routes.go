@@ -15,10 +15,11 @@ import (
 	"weir/views/route"
 )
 
-// Routes serves incidents and marks.
+// Routes serves incidents, silences and marks.
 type Routes struct {
 	*route.Server
-	Incidents Incidents // may be nil
+	Incidents  Incidents            // may be nil
+	HasMonitor func(id string) bool // if nil, any id can be silenced
 }
 
 // Feature returns what the feature adds to a view server.
@@ -35,9 +36,13 @@ var masks = []route.Mask{
 	route.Impersonal[incidentOutput](),
 	route.Impersonal[marksOutput](),
 	route.Impersonal[markOutput](),
+	route.Impersonal[silencesOutput](),
+	route.Impersonal[silenceOutput](),
 }
 
 func (s *Routes) routes(r route.Router) {
+	service, _ := s.Incidents.(*Service)
+	silenceRoutes{s, service}.register(r)
 	r = r.Needs(s.Incidents != nil, "incidents aren't available on this server")
 	route.Add(r, access.Viewer, route.Op{ID: "list-incidents", Path: "GET /v1/incidents", Tag: "incidents",
 		Summary: "Get whether the shop is selling normally, and list incidents", Errors: []int{503}},

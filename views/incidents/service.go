@@ -168,7 +168,7 @@ func (s *Service) List(f Filter) (*IncidentList, error) {
 			cmp.Compare(a.Incident.ID, b.Incident.ID))
 	})
 	for _, r := range found[:min(len(found), f.Limit)] {
-		list.Incidents = append(list.Incidents, c.view(r))
+		list.Incidents = append(list.Incidents, c.view(r, s.cfg.Now()))
 	}
 	return list, nil
 }
@@ -199,7 +199,7 @@ func (s *Service) Get(id string) (*Incident, error) {
 	if err != nil || c.records[id] == nil {
 		return nil, err
 	}
-	in := c.view(c.records[id])
+	in := c.view(c.records[id], s.cfg.Now())
 	return &in, nil
 }
 

@@ -37,7 +37,7 @@ func TestTitlesAndSummaries(t *testing.T) {
 		if got := title(&d) + ": " + summary(&d, noon, time.FixedZone("CET", 3600)); got != want {
 			t.Errorf("got  %s\nwant %s", got, want)
 		}
-		ended := (&contents{}).view(&record{Incident: Incident{Title: title(&d), EndedAt: &noon}}).Title
+		ended := (&contents{}).view(&record{Incident: Incident{Title: title(&d), EndedAt: &noon}}, noon).Title
 		if strings.Contains(ended, " are ") || strings.Contains(ended, " have ") {
 			t.Errorf("a resolved incident is in the present tense: %s", ended)
 		}

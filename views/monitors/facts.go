@@ -127,8 +127,10 @@ func (t *test) factsSteps(over, every time.Duration, to time.Time) (_ time.Durat
 	switch {
 	case t.figure.Adds() && over%time.Hour == 0 && every%time.Hour == 0:
 		return every, to, time.Hour
-	case t.figure.Adds():
+	case t.figure.Adds() && over%quarter == 0:
 		return every, to, quarter
+	case t.figure.Adds():
+		return every, to, time.Minute
 	case over < day:
 		return over, window.Floor(event.UnixMilli(to.UnixMilli()), over).Time().UTC(), over
 	}

@@ -150,6 +150,7 @@ func TestAPreviewHasTheValuesOfTheSameQuestions(t *testing.T) {
 	s.rows.Watermark(at)
 	for _, c := range []struct{ figure, over, more string }{
 		{"net_sales", "4h", ""}, {"units_sold", "45m", ""}, {"average_order_value", "24h", ""},
+		{"net_sales", "55m", ""}, {"buying_customers", "50m", ""},
 		{"buying_customers", "7h", ""}, {"buying_customers", "2d", ""}, {"time_to_pay", "4h", ", quantile: 0.5"},
 	} {
 		m := s.monitor("when: above, limit: 1, where: ['channel!:none', currency:EUR], metric: " + c.figure +

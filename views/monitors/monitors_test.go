@@ -302,8 +302,24 @@ func TestPreviewOfAYoungShop(t *testing.T) {
 func TestPreviewScalesALimitToItsResolution(t *testing.T) {
 	s := newShop(t)
 	s.withOutages(1)
-	p := s.preview("metric: orders, where: ['country:FR'], when: below, limit: 2, for: 5m")
-	if p.Over != "15m" || p.Every != "15m" || p.Limit == nil || *p.Limit != 6 {
+	p := s.preview("metric: orders, where: ['country:FR'], when: below, limit: 20, for: 100m")
+	if p.Over != "105m" || p.Every != "1h" || p.Limit == nil || *p.Limit != 21 {
 		t.Errorf("tested every %s over %s against %v", p.Every, p.Over, p.Limit)
+	}
+}
+
+func TestPreviewOfFiveMinutesFindsShortDips(t *testing.T) {
+	s := newShop(t)
+	for ago := range 3 * 24 * 60 {
+		if five := ago / 5; five != 20 && five != 22 { // two gaps, too close to be two incidents
+			s.orders(noon.Add(-time.Duration(ago+1)*time.Minute), 10, "FR")
+		}
+	}
+	p := s.preview("metric: orders, when: below, limit: 2, for: 5m")
+	if p.Over != "5m" || p.Every != "1m" || p.Limit == nil || *p.Limit != 2 || p.Untested > 0 {
+		t.Errorf("tested every %s over %s against %v, and left out %d", p.Every, p.Over, p.Limit, p.Untested)
+	}
+	if f := p.Fired; len(f) != 1 || noon.Sub(f[0].From) != 115*time.Minute || noon.Sub(*f[0].To) != 85*time.Minute {
+		t.Errorf("fired %+v", f)
 	}
 }

@@ -16,12 +16,14 @@ import (
 
 const (
 	previewOver = 4 * week
-	quarter     = 15 * time.Minute
+	// fineOver replaces previewOver for periods that only the rows of single minutes can measure.
+	fineOver = day
+	quarter  = 15 * time.Minute
 )
 
 // MonitorPreview says when a monitor would have fired in the past weeks.
 type MonitorPreview struct {
-	From     time.Time      `json:"from" doc:"start of the tested time: four weeks ago, or when the metric's data begins"`
+	From     time.Time      `json:"from" doc:"start of the tested time: four weeks ago (one day for the shortest periods), or when the metric's data begins"`
 	To       time.Time      `json:"to"`
 	Every    string         `json:"every" doc:"time between tests; a saved monitor is tested every minute"`
 	Over     string         `json:"over" doc:"period of each test; longer than the monitor's if old rows are too coarse"`
@@ -65,6 +67,11 @@ func Preview(ctx context.Context, m monitor.Monitor, src Source, at time.Time) (
 	grain, kept := t.grain()
 	over := roundUp(m.Period(), grain)
 	every, reach := roundUp(min(over/4, 24*time.Hour), grain), previewOver
+	if fine := t.minutesKept(); over != m.Period() && m.Period() < time.Hour && fine > fineOver {
+		// A longer period would be another monitor, which misses the short dips that this one fires on.
+		grain, kept, over, reach = time.Minute, fine-time.Hour, roundUp(m.Period(), time.Minute), fineOver
+		every = roundUp(over/5, grain)
+	}
 	if m.IsLong() { // or the first period would take up all of the preview
 		reach += over
 	}
@@ -87,6 +94,7 @@ func Preview(ctx context.Context, m monitor.Monitor, src Source, at time.Time) (
 		return nil, err
 	}
 	out := t.newPreview(from, to, every, over)
+	var lastMet time.Time
 	for end := from.Add(roundUp(over, every)); !end.After(to); end = end.Add(every) {
 		t.isFiring = out.isFiring()
 		r, err := t.run(end, over)
@@ -97,6 +105,10 @@ func Preview(ctx context.Context, m monitor.Monitor, src Source, at time.Time) (
 			return nil, err
 		}
 		r.isQuiet = t.isQuiet(end.Add(t.wait), over)
+		if r.Firing && !r.isQuiet {
+			lastMet = end
+		}
+		r.Firing = r.Firing || t.isFiring && end.Sub(lastMet) < calm
 		out.add(r, every)
 		if m.IsFixed() && r.Known {
 			out.Limit = &r.Limit
@@ -130,7 +142,7 @@ func (t *test) previewStock() (*MonitorPreview, error) {
 	return out, nil
 }
 
-// add records one test. Tests are at least as far apart as calm, so the first that passes ends a firing period.
+// add records one test. The first that passes ends a firing period.
 func (p *MonitorPreview) add(r result, every time.Duration) {
 	point := TestedValue{Start: r.Until.Add(-every), End: r.Until, Normal: (*query.NormalRange)(r.normal)}
 	if r.hasValue {
@@ -173,6 +185,16 @@ func (t *test) grain() (grain, kept time.Duration) {
 		grain = quarter
 	}
 	return max(grain, quarter), kept
+}
+
+// minutesKept returns how far back the monitor can be tested by the minute.
+func (t *test) minutesKept() time.Duration {
+	for _, w := range t.def.Windows {
+		if w.Fixed() && w.Size == time.Minute && w.Advance == w.Size && t.wait <= predictable {
+			return w.Retention - t.wait
+		}
+	}
+	return 0
 }
 
 // firstEvent returns the first step in the range that has an event of the metric before it. Earlier steps say nothing

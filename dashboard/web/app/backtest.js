@@ -47,10 +47,10 @@ function stateOf({ current, invalid, on, running }) {
   return ['info', 'Running' + share, 'refresh']
 }
 
-export function Backtest({ d, caseId }) {
+export function Backtest({ d, caseId, isEager }) {
   const mayPreview = hasRole('analyst')
   const [hours, setHours] = useState(mayPreview && !route.value.params.get('backtest') ? PREVIEW : '24')
-  const sweep = useSweep(d, caseId), report = useReport(d, hours), isPreview = hours === PREVIEW
+  const sweep = useSweep(d, caseId, isEager && hours === PREVIEW), report = useReport(d, hours), isPreview = hours === PREVIEW
   const { on, setOn } = isPreview ? sweep : report
   const state = isPreview ? stateOf(sweep) : STATES[report.answer.data?.state]
   function choose(e) {

@@ -1,20 +1,22 @@
 // A rule's page: its results, definition, backtest, state and versions.
-import { useState } from 'preact/hooks'
+import { useLayoutEffect, useState } from 'preact/hooks'
 import { html } from '../html.js'
 import { Icon, Severity } from '../icons.js'
 import { AsOf, Asked, Dialog, Panel, Pill, State } from '../parts.js'
 import { Apply, Conflict, EditButtons, Removed, Text, Versions, useDefinition } from '../ui/definition.js'
 import { ActionField } from '../pages/rules/action.js'
+import { BLANK, Condition, isSimple, setRule } from '../pages/rules/condition.js'
 import { CoverageOfRule } from '../pages/rules/coverage.js'
 import { FromCase, Shadow, Traits } from '../pages/rules/draft.js'
 import { Jumps, LedgerOfRule } from '../pages/rules/ledger.js'
 import { Noise } from '../pages/rules/noise.js'
+import { shopName } from '../ui/known.js'
 import { lazy } from '../ui/lazy.js'
 import { ask, query, useLive } from '../api.js'
 import { route, to } from '../router.js'
 import { present } from '../store.js'
 import * as f from '../format.js'
-import { RULE_STATE, STATUS, sentence } from '../say.js'
+import { RULE_STATE, STATUS, entityOf, sentence } from '../say.js'
 
 const Backtest = lazy(() => import('./backtest.js').then(m => m.Backtest))
 
@@ -26,16 +28,6 @@ export function RulePage({ id }) {
   return html`<${Rule} id=${id} key=${id} />`
 }
 
-const BLANK = `id: new_rule
-title: New rule
-state: shadow
-entity: customer
-when: count(1h) >= 5
-severity: medium
-score: 50
-reason: Many orders in an hour
-`
-
 /** @type {import('../ui/definition.js').Subject} */
 const RULE = {
   one: 'rule', key: 'id', list: '/v1/rules', page: 'rules',
@@ -45,26 +37,30 @@ const RULE = {
 
 function Rule({ id, draft }) {
   const d = useDefinition(RULE, id, draft?.yaml ?? BLANK, draft?.case), [asking, askFor] = useState(null), { fresh, edited, base } = d, r = d.now
+  // A rule that becomes simple while its YAML is being typed stays in that editor.
+  const [isYAML, setYAML] = useState(false), simple = !draft && isSimple(d.text), isSentence = simple && !isYAML
+  useLayoutEffect(() => { if (d.text && !simple) setYAML(true) }, [simple, !d.text])
+  const control = simple && html`<button class="btn s ghost" onClick=${() => setYAML(isSentence)}>
+    ${isSentence ? 'Edit as YAML' : 'Edit as one condition'}</button>`
+  const tested = isSentence ? { ...d, setText: text => setRule(d, text) } : d
   const move = (state, reason) => { askFor(null); return d.write((author, etag) => ask(`/v1/rules/${encodeURIComponent(id)}/state`, { method: 'POST', headers: { 'If-Match': etag }, body: { state, author, ...(reason && { reason }) } })) }
   const next = { live: ['paused', 'Pause'], shadow: ['live', 'Make live'], draft: ['shadow', 'Run in shadow'], paused: ['live', 'Make live'], retired: ['shadow', 'Run in shadow'] }[r?.state]
   return html`<main class="main" id="main" tabindex="-1">
     <div class="head"><a class="btn s sq" href=${draft ? to('cases', draft.case) : '/rules'} aria-label=${draft ? 'Back to the case' : 'All rules'}><${Icon} name="undo" size="14" /></a>
-        <h1 class="ell">${draft ? 'New rule from a case' : fresh ? 'New rule' : r?.title || sentence(id)}</h1>${r && html`<${Pill} of=${RULE_STATE[r.state]} />
-        <p class="mono">${id} v${r.version}</p>`}<span class="sp"></span>
+        <h1 class="ell">${draft ? 'New rule from a case' : fresh ? 'New rule' : r?.title || sentence(id)}</h1>${r && html`<${Pill} of=${RULE_STATE[r.state]} />`}<span class="sp"></span>
       ${r && base && !edited && html`<button class="btn" onClick=${() => askFor('')}>Change state…</button>${next && html`<button class=${'btn' + (r.state === 'live' ? '' : ' pri')} onClick=${() => askFor(next[0])}>${next[1]}</button>`}`}
-      ${fresh ? html`<${Shadow} d=${d} />` : html`<${EditButtons} d=${d} />`}</div>
+      ${fresh ? html`<${Shadow} d=${d} mayGoLive=${isSentence} />` : html`<${EditButtons} d=${d} />`}</div>
     <${Conflict} d=${d} />
     <${Asked} of=${fresh ? { data: true } : d.answer} missing="Rule not found" height=${400}>
       <${Removed} d=${d} />
       ${r && html`<${Jumps} rules=${[r]} /><${Noise} rules=${[r]} from=${d.answer} /><${Figures} id=${id} r=${r} />
         ${r.typology !== 'operations' && html`<${LedgerOfRule} id=${id} />`}`}
-      <div class="grid rule-halves"><${Text} d=${d}><${ActionField} d=${d} />${draft && html`<${Traits} d=${d} draft=${draft} />`}<//>
-        <div class="c5 col gap">${d.text && html`<${Backtest} d=${d} caseId=${draft?.case} />`}
-          ${r && html`<${CoverageOfRule} id=${id} />`}${!fresh && html`<${Versions} d=${d} mark=${v => html`<${Pill} of=${RULE_STATE[v.state]} />`} />`}${!fresh && html`<${Latest} id=${id} />`}${fresh && html`<${Panel} id="p-how" title="Before going live">
-            <ol class="steps"><li>The rule is checked as you type. It doesn’t run until you start it.</li>
-            <li>With <code>state: shadow</code>, its matches are recorded, but open no case.</li>
-            <li>A new feature, such as <code>count(7d, card)</code>, starts empty. The rule waits for one window, or for <code>weir rules warm</code>.</li>
-            <li>Review those matches, then make the rule live.</li></ol><//>`}</div></div><//>
+      <div class="grid rule-halves">${isSentence ? html`<${Condition} d=${d} control=${control} />`
+        : html`<${Text} d=${d} control=${control}><${ActionField} d=${d} />
+          ${draft && html`<${Traits} d=${d} draft=${draft} />`}<//>`}
+        <div class="c5 col gap">${d.text && d.text !== BLANK &&
+          html`<${Backtest} d=${tested} caseId=${draft?.case} isEager=${isSentence && edited} />`}
+          ${r && html`<${CoverageOfRule} id=${id} />`}${!fresh && html`<${Versions} d=${d} mark=${v => html`<${Pill} of=${RULE_STATE[v.state]} />`} />`}${!fresh && html`<${Latest} id=${id} />`}</div></div><//>
     ${asking != null && html`<${Move} to=${asking} now=${r?.state} onClose=${() => askFor(null)} onMove=${move} />`}<${Apply} d=${d} /></main>`
 }
 
@@ -82,7 +78,7 @@ function Figures({ id, r }) {
     <div><dt>Confirmed by analysts</dt><dd>${right + wrong ? f.percent(right / (right + wrong), 0) + '%' : '–'} <small>${right + wrong ? `${right + wrong} decided` : 'no decisions'}</small></dd></div>
     <div><dt>Open now</dt><dd>${open ? f.number(open.total) : '–'} <small>
         <a class="link" href=${`/fraud?rule=${encodeURIComponent(id)}${r.state === 'shadow' ? '&shadow=include' : ''}`}>View matches</a></small></dd></div>
-    <div><dt>Severity</dt><dd class="sev-dd"><${Severity} of=${r.severity} /> <small>${r.entity}, score ${r.score}</small></dd></div></dl>
+    <div><dt>Severity</dt><dd class="sev-dd"><${Severity} of=${r.severity} /> <small>score ${r.score}</small></dd></div></dl>
     ${shadow?.total > 0 && html`<div class="shadow-row"><div class="row"><h2>Shadow compared with live</h2>
         <span class="sm muted">${shadow.total > shadow.alerts.length ? `the first ${shadow.alerts.length} of ${f.number(shadow.total)}, ` : ''}matches in the last 7 days</span></div>
       <div class="venn" role="img" aria-label=${`${both} on entities that live rules also flagged, ${only} on other entities`}>${both > 0 && html`<span class="v-both" style=${{ flex: both }}>${both}</span>`}${only > 0 && html`<span class="v-only" style=${{ flex: only }}>${only}</span>`}</div>
@@ -95,7 +91,7 @@ function Latest({ id }) {
   return html`<${Panel} id="p-latest" title="Latest matches" controls=${html`<a class="link sm" href=${`/fraud?rule=${encodeURIComponent(id)}&shadow=include&tab=all&sort=recent`}>View all${of.data ? ` (${f.number(of.data.total)})` : ''}</a>`}>
       <${Asked} of=${of} height=${80}>${of.data?.alerts.length ? html`<ul class="al">${of.data.alerts.map(a => html`<li key=${a.id}>
       <${Severity} of=${a.severity} /><span class="col">
-      <a class="ell plain" href=${to('fraud', a.id)}>${a.entity.slice(a.entity.indexOf(':') + 1)}</a>
+      <a class="ell plain" href=${to('fraud', a.id)}>${shopName(a.entity) || entityOf(a.entity).id}</a>
       <span class="sm muted ell">${STATUS[a.status][1]}${a.shadow ? ', shadow' : ''}</span></span><span class="col r">
       <span class="b">${f.exact(a.at_risk)}</span>
       <span class="sm muted">${f.ago(a.last, now)}</span></span></li>`)}</ul>` : html`<${State} icon="inbox" title="None yet">This rule hasn’t matched anything.<//>`}<//><//>`
@@ -111,7 +107,6 @@ function Move({ to, now, onClose, onMove }) {
         <input type="radio" name="state" value=${s} checked=${state === s} onChange=${() => setState(s)} /><span>
         <b class="b">${RULE_STATE[s][1]}</b> <span class="muted sm">${w}</span></span></label>`)}</fieldset>
     <label>Reason<span class="field"><input maxlength="2000" value=${why} onInput=${e => setWhy(e.target.value)} /></span></label>
-    <p class="muted sm">Takes effect on every instance within 2 s, without a restart. You can restore the previous version.</p>
     <div class="row"><span class="sp"></span><button type="button" class="btn" onClick=${onClose}>Cancel</button>
         <button class="btn pri" disabled=${state === now}>Change state</button></div></form><//>`
 }

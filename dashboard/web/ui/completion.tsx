@@ -5,8 +5,7 @@ import { useAsk } from '../api.js'
 import { h } from '../html.js'
 
 interface Offer {
-  /** Where the word under the caret starts. */
-  from: number
+  /** The text before the caret that a choice replaces. */
   word: string
   line: number
   column: number
@@ -25,6 +24,7 @@ const KINDS: Record<string, string[]> = {
   key: ['entity'],
 }
 const VISIBLE = 8
+const VISIBLE_PHRASES = 18
 const LINE_PX = 20
 
 /** Returns the text that choosing a term inserts. */
@@ -44,7 +44,7 @@ function keyOf(lines: string[]) {
 }
 
 /** Finds the terms that fit at the caret. Without a started word, it offers some only if asked. */
-function offerAt(before: string, all: api.RuleTerm[], asked: boolean): Offer | null {
+export function offerAt(before: string, all: api.RuleTerm[], asked: boolean): Offer | null {
   const lines = before.split('\n')
   const last = lines.at(-1)!
   const word = /@?[\w.]*$/.exec(last)![0]
@@ -61,17 +61,20 @@ function offerAt(before: string, all: api.RuleTerm[], asked: boolean): Offer | n
     .filter((t, i, list) => list.findIndex(other => spelling(other) === spelling(t)) === i)
     .sort((a, b) => rank(a).indexOf(true) - rank(b).indexOf(true))
   if (terms.every(t => spelling(t) === word)) return null
-  return { from: before.length - word.length, word, line: lines.length, column: last.length - word.length, terms }
+  return { word, line: lines.length, column: last.length - word.length, terms }
 }
 
-/** Returns props for the editor's textarea, and the list of suggestions, which belongs directly above the editor. */
-export function useCompletion(enabled: boolean, setText: (text: string) => void) {
+/**
+ * Returns props for the editor's textarea, and the list of suggestions, which belongs directly above the editor. With
+ * `suggest`, the text is one sentence: the list belongs below it, and also opens on a click and after each choice.
+ */
+export function useCompletion(enabled: boolean, setText: (text: string) => void, suggest?: typeof offerAt) {
   const [field, setField] = useState<HTMLTextAreaElement | null>(null) // known from its first focus on
   const all: api.RuleTerm[] = useAsk(enabled && field ? '/v1/rules/vocabulary' : null).data?.terms ?? []
   const [typed, setTyped] = useState<{ before: string; asked: boolean } | null>(null)
   const [active, setActive] = useState(0)
   if (!enabled) return {}
-  const offer = typed && offerAt(typed.before, all, typed.asked)
+  const offer = typed && (suggest ?? offerAt)(typed.before, all, typed.asked)
 
   function open(area: HTMLTextAreaElement, asked: boolean) {
     setField(area)
@@ -81,14 +84,16 @@ export function useCompletion(enabled: boolean, setText: (text: string) => void)
 
   function choose(term: api.RuleTerm) {
     const rest = /^[\w.]*/.exec(field!.value.slice(field!.selectionStart))![0]
-    field!.setSelectionRange(offer!.from, field!.selectionStart + rest.length)
+    field!.setSelectionRange(field!.selectionStart - offer!.word.length, field!.selectionStart + rest.length)
     document.execCommand('insertText', false, spelling(term)) // unlike setting the value, this can be undone
-    setTyped(null)
+    if (suggest) open(field!, false)
+    else setTyped(null)
   }
 
   function onKeyDown(e: KeyboardEvent) {
     const step = { ArrowDown: 1, ArrowUp: -1 }[e.key]
-    const accepts = e.key === 'Enter' || (e.key === 'Tab' && !e.shiftKey)
+    const accepts = e.key === 'Enter' || (e.key === 'Tab' && !e.shiftKey && (!suggest || !!offer?.word))
+    if (suggest && e.key === 'Enter') e.preventDefault()
     if (e.ctrlKey && e.key === ' ') open(e.currentTarget as HTMLTextAreaElement, true)
     else if (!offer || e.isComposing) return
     else if (step) setActive((active + step + offer.terms.length) % offer.terms.length)
@@ -98,21 +103,22 @@ export function useCompletion(enabled: boolean, setText: (text: string) => void)
     e.preventDefault()
   }
 
-  const first = Math.max(0, active - VISIBLE + 1)
+  const visible = suggest ? VISIBLE_PHRASES : VISIBLE
+  const first = Math.max(0, active - visible + 1)
   const left = offer && `min(${offer.column}ch + ${50 - field!.parentElement!.scrollLeft}px, 100% - var(--width))`
   return {
     field: {
-      'aria-autocomplete': 'list',
+      'aria-autocomplete': 'list' as const,
       'aria-controls': offer ? 'completion' : undefined,
       'aria-activedescendant': offer ? 'completion-' + active : undefined,
       onKeyDown,
       onFocus: (e: Event) => setField(e.currentTarget as HTMLTextAreaElement),
       onBlur: () => setTyped(null),
-      onClick: () => setTyped(null),
+      onClick: (e: Event) => (suggest ? open(e.currentTarget as HTMLTextAreaElement, false) : setTyped(null)),
       onInput(e: InputEvent) {
         const area = e.currentTarget as HTMLTextAreaElement
         setText(area.value)
-        if (e.data?.length === 1 || (typed && e.inputType === 'deleteContentBackward')) open(area, false)
+        if (e.data?.length === 1 || ((typed || suggest) && e.inputType === 'deleteContentBackward')) open(area, false)
         else setTyped(null)
       },
     },
@@ -123,9 +129,9 @@ export function useCompletion(enabled: boolean, setText: (text: string) => void)
             id="completion"
             role="listbox"
             aria-label="Suggestions"
-            style={{ top: offer.line * LINE_PX + 2 + 'px', left }}
+            style={suggest ? undefined : { top: offer.line * LINE_PX + 2 + 'px', left }}
           >
-            {offer.terms.slice(first, first + VISIBLE).map((term, i) => (
+            {offer.terms.slice(first, first + visible).map((term, i) => (
               <li
                 id={'completion-' + (first + i)}
                 role="option"

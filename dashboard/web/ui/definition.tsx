@@ -159,7 +159,9 @@ export function useDefinition(of: Subject, id: string, first: string, origin = '
   }
 
   const history: api.RuleRevision[] = answer.data?.history ?? []
-  const seen = { of, id, fresh, answer, now, history, text: text ?? '', base, edited, target, check, conflict }
+  /** For a new definition: the existing ones. */
+  const others: { id: string }[] = book.data?.[of.one + 's'] ?? []
+  const seen = { of, id, others, fresh, answer, now, history, text: text ?? '', base, edited, target, check, conflict }
   return { ...seen, applying, compare, setText, setApplying, setCompare, settle, restore, write, put, remove }
 }
 
@@ -294,7 +296,15 @@ export const Removed = ({ d }: { d: Edited }) =>
   ) : null
 
 /** Renders the editor and the validation result. Children appear above the editor, for extra controls. */
-export function Text({ d, children }: { d: Edited; children?: ComponentChildren }) {
+export function Text({
+  d,
+  control,
+  children,
+}: {
+  d: Edited
+  control?: ComponentChildren
+  children?: ComponentChildren
+}) {
   const { base, text, edited, fresh, compare, setCompare } = d
   const comparing = compare && edited && !fresh
   const completion = useCompletion(d.of.one === 'rule', d.setText)
@@ -311,6 +321,7 @@ export function Text({ d, children }: { d: Edited; children?: ComponentChildren 
             {compare ? 'Edit' : 'Show changes'}
           </button>
         )}
+        {control}
       </header>
       {children}
       {completion.list}
@@ -424,7 +435,7 @@ const CHANGES: Record<string, string> = {
 /** Lists all versions, newest first. mark renders the badge for the current one. */
 export function Versions({ d, mark }: { d: Edited; mark: (version: api.RuleRevision) => ComponentChildren }) {
   return (
-    <Panel id="p-vers" title="Versions" what="newest first">
+    <Panel id="p-vers" title="Versions">
       {d.history.length === 0 && (
         <State icon="inbox" title="Original">
           This {d.of.one} hasn’t been changed yet.
@@ -476,9 +487,6 @@ function Question({ d, base }: { d: Edited; base: Base }) {
             <input autofocus maxLength={2000} required value={why} onInput={e => setWhy(e.currentTarget.value)} />
           </span>
         </label>
-        <p class="muted sm">
-          Takes effect on every instance within 2 s, without a restart. You can restore the previous version.
-        </p>
         <div class="row">
           <span class="sp"></span>
           <button type="button" class="btn" onClick={() => d.setApplying(false)}>

@@ -9,12 +9,19 @@ import { Icon } from '../icons.js'
 import { route } from '../router.js'
 import { plural } from '../say.js'
 import { hasRole } from '../session.js'
+import { shop } from '../shop.js'
 import { catalogue, fresh, openCases } from '../store.js'
 import { isDemoLoading } from './demo.js'
 
 type Loaded<T> = Omit<Followed, 'data'> & { data: T | null }
 
-export const openIncidents = signal<Loaded<api.IncidentList>>(NOT_LOADED)
+const incidentList = signal<Loaded<api.IncidentList>>(NOT_LOADED)
+/** The open incidents that need a person. The others are in `silenced`. */
+export const openIncidents = computed(() => {
+  const { data } = incidentList.value
+  return { ...incidentList.value, data: data && { ...data, incidents: data.incidents.filter(i => !i.silence) } }
+})
+export const silenced = computed(() => incidentList.value.data?.incidents.filter(i => i.silence) ?? [])
 export const stuck = signal<Loaded<api.FindingList>>(NOT_LOADED)
 export const advice = signal<Loaded<api.AdviceList>>(NOT_LOADED)
 const deadLetters = signal(0)
@@ -59,7 +66,9 @@ export const suggestions = computed((): Suggestion[] => {
   const n = deadLetters.value
   const title = `${plural(n, 'event')} couldn’t be processed`
   const dead: Suggestion = { id: 'dead:' + n, kind: 'dead', title, text: 'No figure or rule counts them.' }
-  return [...(n ? [dead] : []), ...(advice.value.data?.advice ?? [])]
+  // Rules skip imported orders, so it doesn't matter yet what they lack.
+  const matters = (s: Suggestion) => !shop.value.imports_only || (s.kind !== 'blind' && s.kind !== 'warming')
+  return [...(n ? [dead] : []), ...(advice.value.data?.advice.filter(matters) ?? [])]
 })
 
 /** The number of things to do. All orders that one rule found stuck count as one. */
@@ -79,7 +88,7 @@ function useShared<T>(into: { value: Loaded<T> }, path: string | null, options?:
 /** Keeps the signals above current. It draws nothing. */
 export function InboxLoader({ status }: { status: api.Status | null }) {
   const [page] = route.value.path
-  useShared(openIncidents, catalogue.value && '/v1/incidents?status=open')
+  useShared(incidentList, catalogue.value && '/v1/incidents?status=open')
   useShared(stuck, hasCases.value ? '/v1/findings' : null, { interval: 2000 })
   const isAdvised = mayAdvise.value && (page === 'inbox' || !isLarge.value)
   useShared(advice, isAdvised ? '/v1/advice' : null, {

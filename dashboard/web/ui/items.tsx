@@ -12,6 +12,14 @@ import { shopName } from './known.js'
 import { hasRole } from '../session.js'
 import { present } from '../store.js'
 import { caseMoney, stoppableText } from './cases/money.js'
+import { lazy } from './lazy.js'
+
+export const Silence = lazy(() => import('./silence.js').then(m => m.Silence))
+
+export function silencedText(s: api.IncidentSilence) {
+  const t = Date.parse(s.until)
+  return 'Silenced until ' + (t < f.startOfDay(Date.now(), 1) ? f.clock(t) : f.stamp(t, 0))
+}
 
 export function Heading(props: { id?: string; title: string; note?: ComponentChildren; children?: ComponentChildren }) {
   return (
@@ -78,7 +86,7 @@ export const incidentLink = (i: api.Incident) => '/?' + query({ incident: i.id }
 /** Reports whether an incident is about weir's own view of the shop, and so says nothing about sales. */
 export const isOfConnection = (i: api.Incident) => i.kind === 'connection'
 
-export function IncidentItem({ of: i }: { of: api.Incident }) {
+export function IncidentItem({ of: i, children }: { of: api.Incident; children?: ComponentChildren }) {
   const since = Date.parse(i.since)
   const lost = totalLoss([i])
   const state = i.decision
@@ -87,22 +95,27 @@ export function IncidentItem({ of: i }: { of: api.Incident }) {
       ? 'Resolved after ' + f.durationText((Date.parse(i.ended_at) - since) / 1000)
       : 'Open'
   const isOpen = i.status === 'open'
+  const isUrgent = isOpen && !i.silence
+  const quiet = i.silence && !children ? silencedText(i.silence) + ' · ' : ''
   return (
     <Item
-      severity={isOpen && i.severity}
+      severity={isUrgent && i.severity}
+      icon={i.silence && 'clock'}
       title={i.title}
       href={isOpen && isOfConnection(i) && hasRole('admin') ? '/connect' : incidentLink(i)}
-      text={(isOpen ? '' : `${f.day(since, true)} · ${state} · `) + summaryOf(i)}
+      text={(isOpen ? quiet : `${f.day(since, true)} · ${state} · `) + summaryOf(i)}
       figure={
         lost && (
           <>
             {i.lost!.about && <small>about </small>}
-            <span class={isOpen ? 'bad' : undefined}>{lost}</span>
+            <span class={isUrgent ? 'bad' : undefined}>{lost}</span>
           </>
         )
       }
       note={lost && (isOpen ? 'lost so far' : 'lost')}
-    />
+    >
+      {children}
+    </Item>
   )
 }
 
@@ -155,7 +168,9 @@ export function IncidentHistory({ monitor }: { monitor?: string }) {
       <Heading
         title={period}
         note={all.length > 0 && plural(all.length, 'incident') + (lost && `, about ${lost} lost`)}
-      />
+      >
+        {!monitor && <Silence />}
+      </Heading>
       <div class={all.length ? 'panel' : 'panel pad'}>
         <Asked of={asked}>
           {all.length === 0 ? (
@@ -163,7 +178,9 @@ export function IncidentHistory({ monitor }: { monitor?: string }) {
           ) : (
             <ul>
               {all.map(i => (
-                <IncidentItem key={i.id} of={i} />
+                <IncidentItem key={i.id} of={i}>
+                  {!monitor && i.status === 'open' && <Silence incident={i} />}
+                </IncidentItem>
               ))}
             </ul>
           )}

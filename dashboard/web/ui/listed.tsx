@@ -1,4 +1,5 @@
 // The lists that an entity is on, with buttons to block or allow it. Every change can be undone.
+import { useState } from 'preact/hooks'
 import type * as api from 'weir/api'
 import { ask, useLive } from '../api.js'
 import { stamp } from '../format.js'
@@ -6,14 +7,26 @@ import { Fragment, h } from '../html.js'
 import { Icon } from '../icons.js'
 import { tell, who } from '../notice.js'
 import { Pill } from '../parts.js'
-import { entityOf, kindNoun } from '../say.js'
+import { entityOf, kindNoun, kindWord } from '../say.js'
 import { hasRole } from '../session.js'
+import { lazy } from './lazy.js'
+
+const ListDialog = lazy(() => import('./listdialog.js').then(m => m.ListDialog))
 
 const ENTITY_KINDS = ['card', 'customer', 'email', 'device', 'ip', 'address']
 const CASE_REASON = 'Confirmed as fraud' // see views/triage/entries.go
 const STILL_FRAUD = ', but rules can still refuse the card while its orders count as fraud'
 const TONES: Record<string, string> = { block: 'bad', challenge: 'warn', review: 'warn', allow: 'good' }
 
+export const DURATIONS = [
+  ['1d', '1 day'],
+  ['7d', '7 days'],
+  ['30d', '30 days'],
+  ['365d', '1 year'],
+  ['', 'Until removed'],
+]
+
+export const listName = (list: string) => list.replaceAll('_', ' ') + ' list'
 export const entriesPath = (list: string) => `/v1/lists/${encodeURIComponent(list)}/entries`
 export const expiryOf = (e: api.StoredEntry) => (e.until ? stamp(Date.parse(e.until), 0) : '')
 
@@ -44,32 +57,94 @@ export function removeEntry(e: api.StoredEntry, reload: () => void) {
   const note = e.list === 'block' && e.kind === 'card' && mayBeFromCase ? STILL_FRAUD : ''
   return change(async () => {
     await deleteEntry(e)
-    tell(`Removed from the ${e.list} list${note}`, { undo: () => change(() => addEntries(e.list, again), reload) })
+    tell(`Removed from the ${listName(e.list)}${note}`, { undo: () => change(() => addEntries(e.list, again), reload) })
   }, reload)
 }
 
-/** Shows nothing for kinds that lists can't contain, such as orders. `reason` is stored with a new entry. */
-export function ListActions({ entity, reason }: { entity: string; reason?: string }) {
+/** Adds an entity to a list, and offers to undo that. */
+export async function addEntity(list: string, entity: string, terms: Partial<api.NewEntries>, reload: () => void) {
+  const { kind, id } = entityOf(entity)
+  const [added] = (await addEntries(list, { ...terms, kind, values: [id] })) ?? []
+  if (added) tell(`Added to the ${listName(list)}`, { undo: () => change(() => deleteEntry(added), reload) })
+  reload()
+}
+
+function useEntries(entity: string) {
   const { kind, id } = entityOf(entity)
   const path = ENTITY_KINDS.includes(kind) ? `/v1/entities/${kind}/${encodeURIComponent(id)}/lists` : null
   const answer = useLive(path)
-  if (!path || (answer.error && !answer.data)) return null
   const entries: api.StoredEntry[] = answer.data?.entries ?? []
+  return { kind, id, answer, entries, isUnavailable: !path || (answer.error && !answer.data) }
+}
+
+interface Buyer {
+  /** Such as customer:c-1. The first of each kind counts. */
+  entities: string[]
+  /** Whether weir stopped the buyer. If not, only what is already allowed shows. */
+  isStopped: boolean
+  note?: string
+}
+
+/** Offers to allow a buyer's account or card. Anyone can type an email address, so that is the last resort. */
+export function AllowBuyer({ entities, ...props }: Buyer) {
+  const of = (kind: string) => entities.filter(e => entityOf(e).kind === kind).slice(0, 1)
+  const safe = [...of('customer'), ...of('card')]
+  return (
+    <>
+      {(safe.length ? safe : of('email')).map(e => (
+        <Allow key={e} entity={e} {...props} />
+      ))}
+    </>
+  )
+}
+
+function Allow({ entity, isStopped, note }: Omit<Buyer, 'entities'> & { entity: string }) {
+  const { kind, answer, entries } = useEntries(entity)
+  const [isAsking, setAsking] = useState(false)
+  const entry = entries.find(e => e.list === 'allow')
+  if (entry)
+    return (
+      <span class="row">
+        <Pill of={['good', kindWord(kind) + ' allowed', 'check']} />
+        <button class="link sm" onClick={() => removeEntry(entry, answer.reload)}>
+          Stop allowing
+        </button>
+      </span>
+    )
+  return isStopped && answer.data ? (
+    <>
+      <button class="btn" aria-haspopup="dialog" onClick={async () => setAsking(!!(await who()))}>
+        Allow this {kindNoun(kind)}
+      </button>
+      {isAsking && (
+        <ListDialog
+          list="allow"
+          reason="Stopped by mistake"
+          {...{ entity, note }}
+          reload={answer.reload}
+          onClose={() => setAsking(false)}
+        />
+      )}
+    </>
+  ) : null
+}
+
+/** Shows nothing for kinds that lists can't contain, such as orders. `reason` is suggested for a block. */
+export function ListActions({ entity, reason }: { entity: string; reason?: string }) {
+  const { kind, id, answer, entries, isUnavailable } = useEntries(entity)
+  const [list, setList] = useState<'block' | 'allow' | null>(null)
+  if (isUnavailable) return null
   const isOn = (list: string) => entries.some(e => e.list === list)
   const mayChange = hasRole('analyst')
   if (!mayChange && entries.length === 0) return null
 
-  const add = (list: string, done: string, duration?: string) =>
-    change(async () => {
-      const [added] = (await addEntries(list, { kind, values: [id], for: duration, reason })) ?? []
-      if (added) tell(done, { undo: () => change(() => deleteEntry(added), answer.reload) })
-    }, answer.reload)
+  const add = async (to: typeof list) => (await who()) && setList(to)
 
   return (
     <div class="row listed" role="group" aria-label="Lists">
       {entries.map(e => (
         <span class="row" key={e.list + e.value}>
-          <Pill of={[TONES[e.list] ?? '', `On the ${e.list} list`, 'list']}>
+          <Pill of={[TONES[e.list] ?? '', `On the ${listName(e.list)}`, 'list']}>
             {e.value !== id && ` as ${e.value}`}
             {e.until && ` until ${expiryOf(e)}`}
           </Pill>
@@ -77,7 +152,7 @@ export function ListActions({ entity, reason }: { entity: string; reason?: strin
             <button
               class="link sm"
               onClick={() => removeEntry(e, answer.reload)}
-              aria-label={`Remove from the ${e.list} list`}
+              aria-label={`Remove from the ${listName(e.list)}`}
             >
               Remove
             </button>
@@ -87,15 +162,23 @@ export function ListActions({ entity, reason }: { entity: string; reason?: strin
       {isOn('allow') && isOn('block') && <span class="sm muted">The allow list wins.</span>}
       {mayChange && !isOn('allow') && !isOn('block') && (
         <>
-          <button class="btn s" disabled={!answer.data} onClick={() => add('block', 'Blocked for 30 days', '30d')}>
+          <button class="btn s" disabled={!answer.data} onClick={() => add('block')}>
             <Icon name="x" size="14" />
-            Block this {kindNoun(kind)} for 30 days
+            Block this {kindNoun(kind)}
           </button>
-          <button class="btn s" disabled={!answer.data} onClick={() => add('allow', 'Added to the allow list')}>
+          <button class="btn s" disabled={!answer.data} onClick={() => add('allow')}>
             <Icon name="check" size="14" />
-            Always allow
+            Allow this {kindNoun(kind)}
           </button>
         </>
+      )}
+      {list && (
+        <ListDialog
+          {...{ list, entity }}
+          reason={list === 'block' ? reason : ''}
+          reload={answer.reload}
+          onClose={() => setList(null)}
+        />
       )}
     </div>
   )

@@ -40,7 +40,7 @@ const OPERATORS: Record<string, string> = { ':': ' ', '!:': ' not ', '~': ' cont
 export function subjectOf({ metric, where, quantile }: Pick<Monitor, 'metric' | 'where' | 'quantile'>) {
   const filters = where.map(w =>
     w
-      .replace(/(?<=^country!?:).+/, code => nameOf('country', code))
+      .replace(/(?<=^(\w+)!?:).+/, (code, field) => nameOf(field, code))
       .replace(/!:|:|[<>]=?|~/, operator => OPERATORS[operator] ?? ` ${operator} `)
       .replaceAll('_', ' ')
       .replaceAll('%2C', ',')
@@ -102,8 +102,7 @@ function Verdict({ tested }: { tested: api.MonitorPreview }) {
   if (present)
     return (
       <>
-        <b class="b">{fired.length ? 'Would fire now.' : 'Wouldn’t fire now.'}</b> {prose(present)} Earlier backlogs
-        aren’t known.
+        <b class="b">{fired.length ? 'Would fire now.' : 'Wouldn’t fire now.'}</b> {prose(present)}
       </>
     )
   const length = Date.parse(tested.to) - Date.parse(tested.from)
@@ -126,6 +125,7 @@ function Verdict({ tested }: { tested: api.MonitorPreview }) {
 /** Shows when a monitor would have fired. */
 export function Preview({ of }: { of: ReturnType<typeof usePreview> }) {
   const { tested, error, pending } = of
+  const method = tested?.points[1] && `Tested every ${spanWord(tested.every)}, on the previous ${spanWord(tested.over)}`
   return (
     <div class={'monitor-preview' + (pending ? ' pending' : '')}>
       {tested && tested.points.length > 1 && (
@@ -133,20 +133,16 @@ export function Preview({ of }: { of: ReturnType<typeof usePreview> }) {
           points={tested.points}
           format={formatOf(tested)}
           unit={tested.unit}
-          label="The figure in the past weeks"
+          label="The figure in the past"
           periods={tested.fired}
           limit={tested.limit ?? undefined}
         />
       )}
-      <p role="status" class={error ? 'warn' : undefined}>
-        {tested ? <Verdict tested={tested} /> : error ? sentenceOf(error) : 'Testing it on the past weeks…'}
+      <p role="status" class={error && !pending ? 'warn' : undefined} title={pending ? undefined : method}>
+        {pending ? 'Testing it…' : tested ? <Verdict tested={tested} /> : sentenceOf(error)}
       </p>
-      {tested && tested.tests > 0 && !tested.present && (
-        <p class="muted sm">
-          Tested every {spanWord(tested.every)}, each time on the previous {spanWord(tested.over)}. Once on, it’s tested
-          more often, so it may also fire more often.
-          {tested.untested > 0 && ` ${plural(tested.untested, 'period')} had too little data.`}
-        </p>
+      {tested && !pending && tested.tests > 0 && tested.untested > tested.tests && (
+        <p class="muted sm">Most of the time, there was too little data for it to fire.</p>
       )}
       {tested && tested.missing.length > 0 && (
         <p class="muted sm">Left out for lack of an exchange rate: {tested.missing.join(', ')}.</p>
@@ -160,7 +156,7 @@ export const NoReceiver = () => (
   <div class="strip warn monitor-hint">
     <Icon name="warn" size="14" />
     <span>
-      Nobody is notified of incidents, so they only appear on Home and in the Inbox.{' '}
+      Nobody is notified of incidents.{' '}
       {hasRole('admin') ? (
         <a class="link" href="/notifications" target="_blank">
           Add email or Slack (new tab)

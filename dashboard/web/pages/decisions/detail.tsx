@@ -8,7 +8,12 @@ import { go, to } from '../../router.js'
 import { entityOf, kindWord } from '../../say.js'
 import { Answer, Reasons, amountText, fallbackText, millis, type Assessment } from '../../ui/assessment.js'
 import { Drivers, ofModel } from '../../ui/drivers.js'
+import { lazy } from '../../ui/lazy.js'
+import { OrderName } from '../../ui/named.js'
+import { hasRole } from '../../session.js'
 import { difference, hasOrder } from './latest.js'
+
+const AllowBuyer = lazy(() => import('../../ui/listed.js').then(m => m.AllowBuyer))
 
 /** Reports whether a reason already lists what raised a model's score. */
 const isExplained = ({ reasons, shadow = [] }: Assessment, model: string) =>
@@ -43,35 +48,32 @@ export const Explained = ({ of }: { of: Assessment }) => (
   </div>
 )
 
-function hindsight({ later }: api.AssessmentRecord) {
-  if (!later) return 'Not compared. That needs the order’s events, which a blocked attempt may never send.'
-  const result = later.differs ? `weir would have chosen ${later.action}` : 'the result was the same'
-  return `Once the events had arrived, ${result}. ${difference(later)}`
-}
-
 function Facts({ of }: { of: api.AssessmentRecord }) {
   const { asked, known } = of
   const entities = (asked.entities ?? []).filter(e => !e.startsWith('order:'))
   const order = hasOrder(of) && (
     <a class="link" href={to('orders', of.order_id)}>
-      {of.order_id}
+      <OrderName id={of.order_id} />
     </a>
   )
   const rows = [
     ['Time', `${moment(Date.parse(of.at))} ${zoneWord()}`],
     ['Order', order],
-    ['Payment', of.payment_id],
     ['Amount', asked.amount && amountText(asked)],
     ...entities.map(e => [kindWord(entityOf(e).kind), <EntityLink of={e} full />]),
+  ]
+  const technical = [
+    ['Payment', of.payment_id],
+    ['Compared with its events', of.later ? 'Yes' : 'No'],
     ['Asked by', asked.by],
     ['Revision of the rules', String(known.rules_revision)],
     ['Data behind the stream', age(known.stale_ms / 1000)],
     ['Requests counted before their events', number(known.recent_requests)],
     ['Id', of.id],
   ]
-  return (
+  const list = (facts: typeof rows) => (
     <dl class="dl decisions-facts">
-      {rows.map(
+      {facts.map(
         ([name, value]) =>
           value && (
             <>
@@ -81,6 +83,15 @@ function Facts({ of }: { of: api.AssessmentRecord }) {
           ),
       )}
     </dl>
+  )
+  return (
+    <>
+      {list(rows)}
+      <details>
+        <summary class="sm muted">Details</summary>
+        {list(technical)}
+      </details>
+    </>
   )
 }
 
@@ -95,11 +106,22 @@ export function Detail({ id }: { id: string }) {
             <Explained of={found} />
             {found.held_out && (
               <p>
-                The rule <code>{found.held_out}</code> would have stopped this order. Its hold-out let it through, to
-                measure how often the rule is right.
+                <a class="link" href={to('rules', found.held_out)}>
+                  A rule
+                </a>{' '}
+                would have stopped this order. Its hold-out let it through, to measure how often the rule is right.
               </p>
             )}
-            <p class={found.later?.differs ? 'warn' : 'sm muted'}>{hindsight(found)}</p>
+            {found.later?.differs && (
+              <p class="warn">
+                Changed afterward: weir would have chosen {found.later.action}. {difference(found.later)}
+              </p>
+            )}
+            {hasRole('analyst') && found.action !== 'approve' && (
+              <div class="row wrap">
+                <AllowBuyer entities={found.asked.entities ?? []} isStopped />
+              </div>
+            )}
             <Facts of={found} />
           </div>
         )}

@@ -9,9 +9,19 @@ import { to } from '../../router.js'
 import { prose } from '../../say.js'
 import { openCases } from '../../store.js'
 import { isDemoLoading } from '../../ui/demo.js'
-import { advice, hasCases, hidden, openIncidents, setHidden, stuck, suggestions, toDo } from '../../ui/inbox.js'
+import {
+  advice,
+  hasCases,
+  hidden,
+  openIncidents,
+  setHidden,
+  silenced,
+  stuck,
+  suggestions,
+  toDo,
+} from '../../ui/inbox.js'
 import type { Suggestion } from '../../ui/inbox.js'
-import { IncidentHistory, IncidentItem, Item } from '../../ui/items.js'
+import { IncidentHistory, IncidentItem, Item, Silence } from '../../ui/items.js'
 import { KINDS, type Kind } from './queue.js'
 import { StuckItem, useStuck } from './stuck.js'
 
@@ -51,12 +61,14 @@ const Section = (props: { title: string; note?: ComponentChildren; children: Com
 )
 
 export function OpenIncidents() {
-  const incidents = openIncidents.value.data?.incidents ?? []
+  const incidents = [...(openIncidents.value.data?.incidents ?? []), ...silenced.value]
   if (!incidents.length) return null
   return (
     <Section title="Open incidents">
       {incidents.map(i => (
-        <IncidentItem key={i.id} of={i} />
+        <IncidentItem key={i.id} of={i}>
+          <Silence incident={i} />
+        </IncidentItem>
       ))}
     </Section>
   )

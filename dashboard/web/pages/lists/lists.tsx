@@ -9,7 +9,8 @@ import { tell } from '../../notice.js'
 import { Asked, Dialog, Panel, State } from '../../parts.js'
 import { route, set, to } from '../../router.js'
 import { entityPath, kindWord, plural, prose, sentence } from '../../say.js'
-import { addEntries, entriesPath, expiryOf, removeEntry } from '../../ui/listed.js'
+import { DURATIONS, addEntries, entriesPath, expiryOf, listName, removeEntry } from '../../ui/listed.js'
+import { shopName } from '../../ui/known.js'
 import { Listing } from '../../ui/listing.js'
 import { SearchField } from '../../ui/search.js'
 import { hasRole } from '../../session.js'
@@ -31,13 +32,6 @@ const KINDS = [
   ['bin', 'The first 6 to 8 digits of cards'],
   ['order', 'Order ids'],
   ['text', 'Values of any other field, for rule conditions'],
-]
-const DURATIONS = [
-  ['1d', '1 day'],
-  ['7d', '7 days'],
-  ['30d', '30 days'],
-  ['365d', '1 year'],
-  ['', 'Until removed'],
 ]
 const MAX_VALUES = 10_000
 
@@ -66,7 +60,7 @@ export function Lists() {
               aria-pressed={l === shown}
               onClick={() => set({ list: l.name, q: '' }, false)}
             >
-              {l.action ? sentence(l.name) : '@' + l.name} {l.entries > 0 && <small>{number(l.entries)}</small>}
+              {sentence(l.name)} {l.entries > 0 && <small>{number(l.entries)}</small>}
             </button>
           ))}
         </div>
@@ -105,12 +99,12 @@ function Entries({ list, changed }: { list: api.StoredList; changed: () => void 
     <Panel id="p-entries" title={`${sentence(list.name)} list`} span={12} controls={controls}>
       <p class="sm muted lists-effect">
         {effectOf(list)}
-        {list.filled_by.length > 0 && ` Filled by ${list.filled_by.join(', ')}.`}
+        {list.filled_by.length > 0 && ` Filled by ${plural(list.filled_by.length, 'rule')}.`}
       </p>
       <Asked of={answer}>
         {entries.length === 0 ? (
-          <State icon={q ? 'search' : 'inbox'} title={q ? 'No matching entries' : 'No stored entries'}>
-            {q ? 'Try the whole value.' : 'Analysts add values here, or from a case. Rules add them with add_to.'}
+          <State icon={q ? 'search' : 'inbox'} title={q ? 'No matching entries' : 'No entries'}>
+            {q && 'Try the whole value.'}
           </State>
         ) : (
           <Listing titles={['Value', ['Reason', 'hide-s'], ['Added', 'hide-s'], 'Expires', ['Remove', 'sr']]}>
@@ -148,7 +142,7 @@ function Row({ entry: e, reload }: { entry: api.StoredEntry; reload: () => void 
       <td class="lists-value">
         {hasPage ? (
           <a class="link" href={to(...entityPath(`${e.kind}:${e.value}`))}>
-            {e.value}
+            {shopName(`${e.kind}:${e.value}`) || e.value}
           </a>
         ) : (
           e.value
@@ -158,15 +152,15 @@ function Row({ entry: e, reload }: { entry: api.StoredEntry; reload: () => void 
       <td class="lists-value hide-s">
         {e.alert ? (
           <a class="link" href={to('fraud', e.alert)}>
-            {prose(e.reason) || e.rule}
+            {prose(e.reason) || sentence(e.rule)}
           </a>
         ) : (
-          e.reason
+          e.reason || <span class="muted">None given</span>
         )}
       </td>
       <td class="hide-s">
         {stamp(Date.parse(e.added_at), 0)}
-        <div class="sm muted">by {e.rule ? 'rule ' + e.rule : e.author}</div>
+        <div class="sm muted">by {e.rule ? 'a rule' : e.author}</div>
       </td>
       <td>{expiryOf(e) || <span class="muted">never</span>}</td>
       <td class="r">
@@ -203,7 +197,7 @@ function Add({ list, close, added }: { list: api.StoredList; close: () => void; 
         reason: String(form.get('reason')),
       })
       if (entries) {
-        tell(`Added ${plural(entries.length, 'value')} to the ${list.name} list`)
+        tell(`Added ${plural(entries.length, 'value')} to the ${listName(list.name)}`)
         added()
         close()
       }
@@ -214,7 +208,7 @@ function Add({ list, close, added }: { list: api.StoredList; close: () => void; 
   }
 
   return (
-    <Dialog title={`Add to the ${list.name} list`} onClose={close}>
+    <Dialog title={`Add to the ${listName(list.name)}`} onClose={close}>
       <form class="col form" onSubmit={submit}>
         <label>
           Kind

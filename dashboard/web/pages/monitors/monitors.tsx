@@ -2,22 +2,22 @@
 import { useState } from 'preact/hooks'
 import type * as api from 'weir/api'
 import { useAsk, useLive } from '../../api.js'
-import * as f from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
 import { Asked, Panel, Pill, State } from '../../parts.js'
 import { facts } from '../../range.js'
 import { route, to } from '../../router.js'
-import { plural } from '../../say.js'
 import { AlertMe } from '../../ui/metric/alertme.js'
 import { Apply, Conflict, EditButtons, Removed, Text, Versions, useDefinition } from '../../ui/definition.js'
 import type { Subject } from '../../ui/definition.js'
 import { SALES, isOffered, shown, titleOf } from '../../ui/figures.js'
-import { openIncidents } from '../../ui/inbox.js'
+import { openIncidents, silenced } from '../../ui/inbox.js'
 import { IncidentHistory } from '../../ui/items.js'
 import { AddToBoard } from '../../ui/metric/addtoboard.js'
 import { Listing } from '../../ui/listing.js'
 import { NoReceiver, Preview, conditionOf, periodWords, spanWord, subjectOf, usePreview } from '../../ui/monitor.js'
+import { Silence } from '../../ui/silence.js'
+import { withKeys } from '../../ui/yaml.js'
 import { TOPICS, isDetail, topicOf } from '../../ui/topics.js'
 import { hasRole } from '../../session.js'
 
@@ -51,9 +51,14 @@ function Status({ m }: { m: api.CurrentMonitor }) {
   if (m.paused) return <Pill of={['', 'Paused', 'pause']} />
   if (!open) return null
   if (open.incidents.some(i => i.monitor === m.id)) return <Pill of={['bad', 'Incident open', 'bell']} />
+  if (silenced.value.some(i => i.monitor === m.id)) return <Pill of={['', 'Incident open', 'bell']} />
   const checked = open.state !== 'behind' && open.state !== 'no_data'
   return <Pill of={checked ? ['', 'No incident'] : ['info', 'Waiting for data', 'clock']} />
 }
+
+const describe = (m: api.CurrentMonitor) =>
+  `${subjectOf(m)} is ${conditionOf(m)} ${periodWords(m.metric)} ${spanWord(m.for)}` +
+  (m.quiet_hours ? `, quiet ${m.quiet_hours.replace('-', ' to ')}` : '')
 
 function List() {
   const answer = useLive(MONITORS.list)
@@ -62,39 +67,34 @@ function List() {
     <main class="main" id="main" tabIndex={-1}>
       <div class="head">
         <h1>Monitors</h1>
-        <a class="link sm" href="/incidents">
-          Past incidents
-        </a>
         <span class="sp"></span>
         {hasRole('analyst') && <New />}
       </div>
       <div class="grid">
-        <Panel id="p-monitors" title="Your monitors" what={all.length ? plural(all.length, 'monitor') : ''} span={12}>
+        <Panel id="p-monitors" title="Your monitors" controls={<Silence />} span={12}>
           <Asked of={answer}>
             {all.length === 0 ? (
               <State icon="bell" title="No monitors yet">
-                weir already watches orders, payments and parcels. To watch something else, choose Monitor this here or
-                in Explore.
+                weir already watches orders, payments and parcels.
               </State>
             ) : (
-              <Listing titles={['Monitor', 'State', ['Changed', 'hide-s']]}>
+              <Listing titles={['Monitor', 'State', ['Actions', 'sr']]}>
                 {all.map(m => (
                   <tr key={m.id} class="monitor-row">
                     <td>
                       <a class="plain b" href={to('monitors', m.id)}>
                         {m.title}
                       </a>
-                      <span class="muted sm block">
-                        {m.problem ||
-                          `${subjectOf(m)} is ${conditionOf(m)} ${periodWords(m.metric)} ${spanWord(m.for)}`}
-                        {!m.problem && m.quiet_hours && `, quiet ${m.quiet_hours.replace('-', ' to ')}`}
-                      </span>
+                      <span class="muted sm block">{m.problem || describe(m)}</span>
                     </td>
                     <td>
                       <Status m={m} />
                     </td>
-                    <td class="muted sm hide-s">
-                      {[m.author, m.changed_at && f.day(Date.parse(m.changed_at))].filter(Boolean).join(', ')}
+                    <td>
+                      <div class="row wrap monitor-actions">
+                        <Silence monitor={m.id} />
+                        <AlertMe metric={m.metric} saved={m} onSaved={answer.reload} />
+                      </div>
                     </td>
                   </tr>
                 ))}
@@ -131,44 +131,18 @@ function New() {
           <AlertMe metric={metric} />
         </>
       )}
-      <a class="btn s" href="/monitors/new">
+      <a class="btn s ghost" href="/monitors/new">
         Write YAML
       </a>
     </div>
   )
 }
 
-/** Returns a monitor's YAML with or without `paused`, and keeps everything else as it was written. */
-const withPause = (yaml: string, paused: boolean) =>
-  yaml.replace(/^paused:.*\n?/m, '').trimEnd() + (paused ? '\npaused: true\n' : '\n')
-
-/** Says what it takes for people to be notified, and points from a new monitor's YAML to the form. */
-const Hint = ({ isNew }: { isNew: boolean }) => (
-  <p class="monitor-note muted">
-    {isNew && (
-      <>
-        For a form instead of YAML, choose Monitor this in{' '}
-        <a class="link" href="/explore">
-          Explore
-        </a>
-        .{' '}
-      </>
-    )}
-    Incidents appear on Home and in the Inbox. People are only notified if{' '}
-    {hasRole('admin') ? (
-      <a class="link" href="/notifications">
-        email or Slack is set up
-      </a>
-    ) : (
-      'an admin has set up email or Slack'
-    )}
-    .
-  </p>
-)
-
 function One({ id }: { id: string }) {
   const d = useDefinition(MONITORS, id, FIRST)
   const m = d.now as unknown as api.CurrentMonitor | null
+  const [wantsYAML, setYAML] = useState(false)
+  const isYAML = wantsYAML || d.edited || !m || !!m.problem
   const previewed = hasRole('analyst') ? d.text : ''
   const preview = usePreview(previewed)
   return (
@@ -186,7 +160,7 @@ function One({ id }: { id: string }) {
               name="Its incidents"
               of={{ show: 'incidents', title: m.title, query: 'status=all&monitor=' + id }}
             />
-            <button class="btn" onClick={() => d.put('', withPause(d.text, !m.paused))}>
+            <button class="btn" onClick={() => d.put('', withKeys(d.text, { paused: !m.paused }))}>
               {m.paused ? 'Resume monitor' : 'Pause monitor'}
             </button>
             <button class="btn" onClick={() => d.remove('')}>
@@ -205,11 +179,32 @@ function One({ id }: { id: string }) {
             <span>This monitor can’t fire: {m.problem}</span>
           </div>
         )}
-        <Hint isNew={d.fresh} />
         <div class="grid">
-          <Text d={d} />
+          {isYAML ? (
+            <Text d={d} />
+          ) : (
+            <Panel
+              id="p-def"
+              title="Opens an incident when"
+              span={7}
+              controls={
+                <button class="btn s ghost" onClick={() => setYAML(true)}>
+                  Edit as YAML
+                </button>
+              }
+            >
+              <div class="col form">
+                <p>{describe(m)}</p>
+                <div class="row wrap">
+                  <AlertMe metric={m.metric} saved={m} onSaved={d.answer.reload} />
+                  <Silence monitor={id} />
+                </div>
+                {previewed && <Preview of={preview} />}
+              </div>
+            </Panel>
+          )}
           <div class="c5 col gap">
-            {previewed && (
+            {previewed && isYAML && (
               <Panel id="p-preview" title="Preview">
                 <Preview of={preview} />
               </Panel>

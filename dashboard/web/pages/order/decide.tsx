@@ -1,12 +1,15 @@
-// The buttons that hold an order, release it and mark it as fraud.
+// The buttons that hold an order, release it, mark it as fraud and allow its buyer.
 import { useState } from 'preact/hooks'
 import type * as api from 'weir/api'
 import { Fragment, h } from '../../html.js'
 import { undoLast, useKeys, who } from '../../notice.js'
 import { Confirm } from '../../ui/cases/confirm.js'
 import { undo } from '../../ui/cases/decide.js'
+import { lazy } from '../../ui/lazy.js'
 import { hasLeft } from './details.js'
 import { orderPath } from './load.js'
+
+const AllowBuyer = lazy(() => import('../../ui/listed.js').then(m => m.AllowBuyer))
 
 type Action = api.OrderDecision['action']
 
@@ -20,12 +23,24 @@ function fits(action: Action, order: api.Order) {
   return risk_status !== 'held' && risk_status !== 'blocked'
 }
 
+/** Returns the order's customer, email address and the card that was tried last. */
+function buyerOf({ facts, timeline }: api.Order) {
+  const card = timeline.flatMap(e => e.card?.fingerprint ?? []).at(-1)
+  const ids = { customer: facts?.customer_id, card, email: facts?.email_hash }
+  return Object.entries(ids).flatMap(([kind, id]) => (id ? `${kind}:${id}` : []))
+}
+
 export function Actions({ of, decisions }: { of: api.Order; decisions: api.PastOrderDecision[] }) {
   const [action, setAction] = useState<Action | null>(null)
   const resource = orderPath(of.order_id)
   const last = decisions.find(d => !d.undone_at)
   // The second half of a double click would undo the decision before it too.
   const undoOnce = async (e: MouseEvent) => e.detail < 2 && (await who()) && undo(resource, last!.decision)
+  const isStopped = !!of.risk_status && of.risk_status !== 'approved'
+  const note =
+    of.outcome?.outcome === 'fraud'
+      ? 'Careful: this order counts as fraud.'
+      : 'This can also release orders that rules are holding.'
   useKeys({ u: undoLast, z: undoLast })
   return (
     <>
@@ -37,6 +52,9 @@ export function Actions({ of, decisions }: { of: api.Order; decisions: api.PastO
               {VERBS[a]}
             </button>
           ))}
+        {(isStopped || of.risk_reasons?.some(r => r.source === 'list')) && (
+          <AllowBuyer entities={buyerOf(of)} {...{ isStopped, note }} />
+        )}
         {last && (
           <button class="btn ghost" onClick={undoOnce}>
             Undo “{VERBS[last.action]}”

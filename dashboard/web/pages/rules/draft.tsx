@@ -1,7 +1,7 @@
 // The parts of the page for a new rule: the draft from a case, further conditions, and starting in shadow.
 import type { VNode } from 'preact'
 import type * as api from 'weir/api'
-import { ask, useAsk } from '../../api.js'
+import { useAsk } from '../../api.js'
 import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
 import { tell } from '../../notice.js'
@@ -9,6 +9,7 @@ import { Asked, copy } from '../../parts.js'
 import { to } from '../../router.js'
 import { prose } from '../../say.js'
 import { EditButtons, type Edited } from '../../ui/definition.js'
+import { withKeys } from '../../ui/yaml.js'
 import { hasRole } from '../../session.js'
 
 type Draft = api.RuleDraft & { case: string }
@@ -39,7 +40,11 @@ export function Traits({ d, draft }: { d: Edited; draft: Draft }) {
   if (draft.copy_of)
     return (
       <p class="rule-action sm muted">
-        weir found no pattern in this case’s orders, so this is a copy of the rule <code>{draft.copy_of}</code>.
+        weir found no pattern in this case’s orders, so this is a copy of{' '}
+        <a class="link" href={to('rules', draft.copy_of)}>
+          the rule that opened it
+        </a>
+        .
       </p>
     )
   const [block, indent] = WHEN_BLOCK.exec(d.text) ?? []
@@ -64,8 +69,8 @@ export function Traits({ d, draft }: { d: Edited; draft: Draft }) {
   )
 }
 
-/** Renders the button that saves a new rule. Only a rule in shadow is saved without a question. */
-export function Shadow({ d }: { d: Edited }) {
+/** Renders the buttons that save a new rule. YAML with another state than shadow gets a question first. */
+export function Shadow({ d, mayGoLive }: { d: Edited; mayGoLive?: boolean }) {
   const { problems, pending, effect, tests } = d.check
   if (!hasRole('admin')) {
     const share = async () => ((await copy(d.text)) ? tell('Rule copied') : tell('Couldn’t copy', { bad: true }))
@@ -81,21 +86,28 @@ export function Shadow({ d }: { d: Edited }) {
   }
   if (!/^state: *["']?shadow\b/m.test(d.text)) return <EditButtons d={d} />
   const taken = !pending && problems.length === 0 && effect?.change !== 'added'
-  const start = () =>
-    d.write((author, etag) =>
-      ask(`/v1${to('rules', d.target)}`, {
-        method: 'PUT',
-        headers: { 'If-Match': etag },
-        body: { yaml: d.text, author, comment: 'Started in shadow' },
-      }),
-    )
+  const disabled = pending || taken || problems.length > 0
   return (
     <>
       {taken && d.target && <span class="sm warn">Another rule has this id.</span>}
-      <button class="btn pri" disabled={pending || taken || problems.length > 0} onClick={start}>
+      <button
+        class={mayGoLive ? 'btn' : 'btn pri'}
+        title="Records its matches, but stops nobody"
+        disabled={disabled}
+        onClick={() => d.put('Started in shadow')}
+      >
         <Icon name="eye" size="14" />
         {tests.every(test => test.ok) ? 'Start in shadow' : 'Start in shadow anyway'}
       </button>
+      {mayGoLive && (
+        <button
+          class="btn pri"
+          disabled={disabled}
+          onClick={() => d.put('Turned on', withKeys(d.text, { state: 'live' }))}
+        >
+          Turn on
+        </button>
+      )}
     </>
   )
 }

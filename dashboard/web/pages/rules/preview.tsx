@@ -6,9 +6,9 @@ import { Icon } from '../../icons.js'
 import { sentenceOf } from '../../parts.js'
 import { to } from '../../router.js'
 import { plural } from '../../say.js'
+import { OrderName } from '../../ui/named.js'
+import { inWords } from './phrases.js'
 import type { Sweep } from './sweep.js'
-
-const DAYS = 14
 
 export function Preview({ sweep, hasCase }: { sweep: Sweep; hasCase: boolean }) {
   const { result, step, on, error } = sweep
@@ -50,27 +50,28 @@ function Results({
   const date = (time: string) => day(Date.parse(time))
   const notes = [
     sweep.partial && `The backtest stopped at its ${sweep.partial}, so later events are missing.`,
-    r.days < DAYS - 1 &&
-      `Kafka has orders for ${r.days < 1 ? 'less than a day' : `only ${number(r.days, 1)} of the ${DAYS} days`}.`,
     r.warm_from && 'The rule’s window reaches back before the oldest event, so it may match more than shown.',
     step.without_order > 0 && `It also matches ${plural(step.without_order, 'entity', 'entities')} without an order.`,
   ].filter(Boolean)
   if (r.orders === 0 && r.steps.every(s => s.per_day === 0))
-    return <p class="muted sm">Kafka has no recent orders to replay.</p>
+    return <p class="muted sm">There are no recent orders to test it on.</p>
   return (
     <div class="preview">
-      <p class="sm muted">
-        {date(r.from)} to {date(r.to)}, {plural(r.orders, 'order')}. {notes.join(' ')}
+      <p>
+        <b class="b">
+          Matches {number(matched)} of {plural(r.orders, 'order')}
+        </b>{' '}
+        from {date(r.from)} to {date(r.to)}. <span class="sm muted">{notes.join(' ')}</span>
       </p>
       <dl class="kpis" aria-live="polite">
         <div>
-          <dt>Fraud caught</dt>
+          <dt title="Confirmed, or reported by the card’s issuer">Fraud caught</dt>
           <dd>
             {plural(step.fraud.orders, 'order')} <small>{worth(step.fraud)}</small>
           </dd>
         </div>
         <div>
-          <dt>Good customers matched</dt>
+          <dt title="Marked as not fraud, or delivered without a case, refund or dispute">Good customers matched</dt>
           <dd>
             {plural(step.good_customers, 'customer')} <small>{plural(step.good.orders, 'order')}</small>
           </dd>
@@ -110,10 +111,6 @@ function Results({
       <Examples title="Orders that it adds" of={step.added} />
       <Examples title="Good orders that it matches" of={step.good} />
       <Examples title={`Fraud that it misses (${worth(step.missed)})`} of={step.missed} />
-      <p class="sm muted">
-        Fraud means confirmed, or reported by the card’s issuer. Good means marked as not fraud, or delivered without an
-        open case, refund or dispute so far.
-      </p>
     </div>
   )
 }
@@ -127,7 +124,7 @@ function Examples({ title, of }: { title: string; of: api.PreviewOrders }) {
       <p class="row wrap sm">
         {of.examples.map(id => (
           <a class="link" href={to('orders', id)} target="_blank">
-            {id}
+            <OrderName id={id} />
           </a>
         ))}
         {more > 0 && <span class="muted">and {number(more)} more</span>}
@@ -149,7 +146,7 @@ function Curve({ sweep, r, step }: { sweep: Sweep; r: api.Preview; step: api.Pre
         <select class="field" onChange={e => sweep.vary(r.thresholds[e.currentTarget.selectedIndex])}>
           {r.thresholds.map((t, i) => (
             <option key={`${r.threshold}/${i}`} selected={i === r.threshold}>
-              {t.condition} …
+              {inWords(`${t.condition} ${t.value}`).replace(/[\d.]+[a-z]*( \w+)?$/, '…$1')}
             </option>
           ))}
         </select>

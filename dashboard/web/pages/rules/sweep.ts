@@ -64,9 +64,10 @@ async function run(body: object, signal: AbortSignal, report: (job: api.Backtest
   else if (!signal.aborted) report(job!)
 }
 
-/** Keeps a preview of the editor's text up to date while it is switched on. */
-export function useSweep(d: Edited, caseId: string | undefined) {
+/** Keeps a preview of the editor's text up to date while it is switched on. `isEager` switches it on. */
+export function useSweep(d: Edited, caseId: string | undefined, isEager = false) {
   const [on, setOn] = useState(!!caseId)
+  useEffect(() => void (isEager && setOn(true)), [isEager])
   const [chosen, choose] = useState('') // the position of the threshold to vary next
   const [last, setLast] = useState<{ text: string; job: api.Backtest } | null>(null)
   const [running, setRunning] = useState<api.Backtest | null>(null)

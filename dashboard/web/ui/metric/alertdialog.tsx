@@ -1,17 +1,17 @@
-// The "Monitor this" dialog: a monitor as a short form, with its preview.
+// The dialog that creates or edits a monitor: a short form, with its preview.
 import { useState } from 'preact/hooks'
 import type * as api from 'weir/api'
 import { ask, useAsk } from '../../api.js'
 import { zoneWord } from '../../format.js'
 import { h } from '../../html.js'
-import { tell, who } from '../../notice.js'
+import { signature, tell } from '../../notice.js'
 import { Dialog, sentenceOf } from '../../parts.js'
 import type { Where } from '../../links.js'
 import { figureOf } from '../../range.js'
 import { metricOf } from '../../store.js'
 import { fieldIn } from './fields.js'
 import { Filters } from './filters.js'
-import { viewIn, whereParam } from './view.js'
+import { filtersIn, viewIn, whereParam } from './view.js'
 import type { Filter, Metric, View } from './view.js'
 import {
   CONDITIONS,
@@ -24,6 +24,7 @@ import {
   usePreview,
 } from '../monitor.js'
 import type { Monitor } from '../monitor.js'
+import { freeId, withKeys } from '../yaml.js'
 import { shop } from '../../shop.js'
 
 export interface Watched {
@@ -31,6 +32,9 @@ export interface Watched {
   where?: Where
   /** For a quantiles metric: the one to watch. */
   quantile?: number
+  /** The monitor to edit. */
+  saved?: api.CurrentMonitor
+  onSaved?: () => void
 }
 
 const PERIODS = ['5m', '15m', '30m', '1h', '4h', '24h']
@@ -49,40 +53,40 @@ function describe(name: string) {
   return { ...metric, labels: (metric.labels ?? []).filter(isImpersonal), fields: figure?.fields.filter(isImpersonal) }
 }
 
-export function AlertDialog({ metric, where = {}, quantile, onClose }: Watched & { onClose: () => void }) {
+export function AlertDialog({ metric, where = {}, onClose, ...props }: Watched & { onClose: () => void }) {
+  const [saved] = useState(props.saved) // as it was when the dialog opened
   const [filters, setFilters] = useState(() =>
-    Object.entries(where).flatMap(([label, values]) => [values ?? []].flat().map((v): Filter => [label, v])),
+    saved
+      ? saved.where.flatMap(one => filtersIn([one]))
+      : Object.entries(where).flatMap(([label, values]) => [values ?? []].flat().map((v): Filter => [label, v])),
   )
   const view = { ...viewIn(describe(metric), new URLSearchParams()), where: filters }
   // The filters stay outside the form, because their dialog has a form of its own.
   return (
-    <Dialog title="Monitor this" onClose={onClose} wide>
+    <Dialog title={saved ? 'Edit monitor' : 'Monitor this'} onClose={onClose} wide>
       <div class="col form">
         <div class="chips wrap" role="group" aria-label="Filters">
           <Filters metric={view.metric} where={filters} onChange={setFilters} />
         </div>
-        <Form view={view} quantile={quantile} onClose={onClose} />
+        <Form
+          view={view}
+          quantile={saved?.quantile ?? props.quantile}
+          saved={saved}
+          onSaved={props.onSaved}
+          onClose={onClose}
+        />
       </div>
     </Dialog>
   )
 }
 
-/** Writes the fields that are set as YAML. Anything but a plain word is quoted. */
-function yamlOf(fields: object) {
-  const text = (v: unknown): string =>
-    Array.isArray(v) ? `[${v.map(text).join(', ')}]` : /^\w+$/.test(String(v)) ? String(v) : JSON.stringify(v)
-  const set = Object.entries(fields).filter(([, v]) => v && String(v))
-  return set.map(([key, v]) => `${key}: ${text(v)}\n`).join('')
+/** Writes a monitor as YAML. Of a saved one, it changes only the fields that differ. */
+function yamlOf(fields: object, saved?: api.CurrentMonitor) {
+  const differs = ([key, value]: [string, unknown]) => String(value ?? '') !== String(saved?.[key as 'id'] ?? '')
+  return withKeys(saved?.text ?? '', Object.fromEntries(Object.entries(fields).filter(differs)))
 }
 
-/** Returns an id for the monitor that no other has. */
-function freeId(m: Monitor, taken: { id: string }[]) {
-  const words = [m.metric, ...m.where.map(w => w.slice(w.indexOf(':') + 1)), m.when].join('_').toLowerCase()
-  const stem = words.replace(/[^a-z0-9]+/g, '_').slice(0, 60)
-  let id = stem
-  for (let n = 2; taken.some(other => other.id === id); n++) id = `${stem}_${n}`
-  return id
-}
+const defaultTitle = (m: Monitor) => `${subjectOf(m)} ${conditionOf(m)}`.slice(0, MAX_TITLE)
 
 function TimeOfDay(props: { label: string; value: string; required: boolean; onInput: (value: string) => void }) {
   const { label, value, required, onInput } = props
@@ -93,34 +97,36 @@ function TimeOfDay(props: { label: string; value: string; required: boolean; onI
   )
 }
 
-interface FormProps {
+interface FormProps extends Omit<Watched, 'metric' | 'where'> {
   view: View
-  quantile?: number
   onClose: () => void
 }
 
-function Form({ view: { metric: info, where, worse }, quantile, onClose }: FormProps) {
+function Form({ view: { metric: info, where, worse }, quantile, saved, onSaved, onClose }: FormProps) {
   const book = useAsk('/v1/monitors')
   const metric = info.name
   const { stock, normal } = figureOf(metric) ?? { normal: true }
   const conditions = Object.entries(CONDITIONS).filter(([name]) => normal || !name.endsWith('_normal'))
-  const [when, setWhen] = useState((worse === 'up' ? 'above' : 'below') + (normal ? '_normal' : ''))
-  const [limit, setLimit] = useState('')
-  const [recovery, setRecovery] = useState('')
-  const [period, setPeriod] = useState(stock ? '2d' : '1h')
-  const [quietFrom, setQuietFrom] = useState('')
-  const [quietTo, setQuietTo] = useState('')
-  const [title, setTitle] = useState<string | null>(null)
+  const [when, setWhen] = useState(saved?.when ?? (worse === 'up' ? 'above' : 'below') + (normal ? '_normal' : ''))
+  const asTyped = (text = '') => (info.unit === 'ratio' && +text ? +(+text * 100).toPrecision(12) + '%' : text)
+  const [limit, setLimit] = useState(asTyped(saved?.limit))
+  const [recovery, setRecovery] = useState(asTyped(saved?.recovery_limit))
+  const [period, setPeriod] = useState(saved?.for ?? (stock ? '2d' : '1h'))
+  const quiet = saved?.quiet_hours?.split('-').map(time => time.trim().padStart(5, '0')) ?? ['', '']
+  const [quietFrom, setQuietFrom] = useState(quiet[0])
+  const [quietTo, setQuietTo] = useState(quiet[1])
+  const [title, setTitle] = useState(saved && saved.title !== defaultTitle(saved) ? saved.title : null)
   const [saving, setSaving] = useState(false)
   const [failure, setFailure] = useState('')
   const fixed = when === 'below' || when === 'above'
-  const periods = stock ? AGES : fixed ? [...PERIODS, ...LONG_PERIODS] : PERIODS
+  const usual = stock ? AGES : fixed ? [...PERIODS, ...LONG_PERIODS] : PERIODS
+  const periods = saved && !usual.includes(saved.for) ? [saved.for, ...usual] : usual
   // Charts show ratios as percentages, so a bare number is one too.
   const asLimit = (text: string) => (fixed ? text.trim().replace(/^[\d.]+$/, info.unit === 'ratio' ? '$&%' : '$&') : '')
   const monitor: Monitor = {
     metric,
     where: whereParam(where),
-    quantile: info.kind === 'quantiles' ? (quantile ?? 0.5) : undefined,
+    quantile: info.kind === 'quantiles' ? (quantile ?? 0.5) : saved?.quantile,
     when,
     limit: asLimit(limit),
     recovery_limit: asLimit(recovery),
@@ -128,25 +134,29 @@ function Form({ view: { metric: info, where, worse }, quantile, onClose }: FormP
     quiet_hours: quietFrom && quietTo && `${quietFrom}-${quietTo}`,
   }
   const complete = !fixed || monitor.limit !== ''
-  const preview = usePreview(complete ? yamlOf(monitor) : '')
-  const name = title ?? `${subjectOf(monitor)} ${conditionOf(monitor)}`.slice(0, MAX_TITLE)
+  const preview = usePreview(complete ? yamlOf(monitor, saved) : '')
+  const name = title ?? defaultTitle(monitor)
   const currencies = where.filter(([label]) => label === 'currency')
   const currency = currencies.length === 1 ? currencies[0][1] : shop.value.base_currency
 
   async function save(e: Event) {
     e.preventDefault()
-    const author = await who()
-    if (!author) return
     setSaving(true)
     try {
       const { body, etag } = await ask('/v1/monitors')
-      await ask('/v1/monitors/' + freeId(monitor, body.monitors), {
+      const all: api.CurrentMonitor[] = body.monitors
+      if (saved && all.find(m => m.id === saved.id)?.text !== saved.text)
+        throw new Error('somebody has changed it in the meantime. Open it again to see their version')
+      const words = [metric, ...monitor.where.map(w => w.slice(w.indexOf(':') + 1)), when].join(' ')
+      const id = saved?.id ?? freeId(words, all)
+      await ask('/v1/monitors/' + id, {
         method: 'PUT',
         headers: { 'If-Match': etag },
-        body: { yaml: yamlOf({ title: name, ...monitor }), author },
+        body: { yaml: yamlOf({ title: name, ...monitor }, saved), author: signature() },
       })
       onClose()
-      tell('The monitor is on. You can change it under Settings, Monitors.')
+      onSaved?.()
+      tell(saved ? 'Monitor saved' : 'The monitor is on', { href: saved ? '' : '/monitors/' + id })
     } catch (error) {
       const { message, problem } = error as Error & { problem?: Partial<api.Refusal> }
       setFailure(problem?.problems?.[0]?.message ?? message)
@@ -223,7 +233,7 @@ function Form({ view: { metric: info, where, worse }, quantile, onClose }: FormP
           Cancel
         </button>
         <button class="btn pri" disabled={saving || !complete || (preview.invalid && !preview.pending)}>
-          Turn on
+          {saved ? 'Save' : 'Turn on'}
         </button>
       </div>
     </form>

@@ -6,7 +6,7 @@ import { tell } from '../../notice.js'
 import type { AlertDialog, Watched } from './alertdialog.js'
 import { hasRole } from '../../session.js'
 
-/** Renders a button that creates a monitor. */
+/** Renders a button that creates a monitor, or edits a saved one. */
 export function AlertMe(watched: Watched) {
   const [open, setOpen] = useState<{ AlertDialog: typeof AlertDialog } | null>(null)
   if (!hasRole('analyst')) return null
@@ -15,8 +15,8 @@ export function AlertMe(watched: Watched) {
   return (
     <>
       <button class="btn s" onClick={load}>
-        <Icon name="bell" size="12" />
-        Monitor this
+        {!watched.saved && <Icon name="bell" size="12" />}
+        {watched.saved ? 'Edit' : 'Monitor this'}
       </button>
       {open && <open.AlertDialog {...watched} onClose={() => setOpen(null)} />}
     </>

@@ -55,6 +55,7 @@ var steps = map[string]func(l *life, rest string){
 	"the owner undoes the import":    (*life).undoImport,
 
 	"the owner monitors net sales":  (*life).monitorNetSales,
+	"incidents are silenced until":  (*life).silence,
 	"the monitor has come and gone": (*life).expectMonitored,
 
 	"the owner takes digests":   (*life).takeDigests,
