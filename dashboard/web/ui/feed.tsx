@@ -97,7 +97,9 @@ const FeedOrder = ({ of: o }: { of: api.ListedOrder }) => (
   <a href={to('orders', o.id)}>
     <span class="row">
       <bdi class="feed-number ell">{o.number || o.id}</bdi>
-      <bdi class="ell" title={o.product}>{o.product}</bdi>
+      <bdi class="ell" title={o.product}>
+        {o.product}
+      </bdi>
       {o.product && o.lines! > 1 && <span class="sm muted">+{o.lines! - 1}</span>}
       <b class="b">{totalOf(o)}</b>
     </span>
@@ -124,21 +126,25 @@ export function OrderFeed({ limit = 8, search = '', fills }: { limit?: number; s
   )
   return (
     <div ref={box} class={fills ? 'feed-box' : undefined}>
-    <div {...hold}>
-      <Asked of={answer}>
-        {orders.length === 0 ? (
-          empty
-        ) : (
-            <ol class="feed" aria-label="Newest orders" style={{ '--rows': Math.min(room, orders.length), '--row': (fills ? height / room : ROW) + 'px' }}>
+      <div {...hold}>
+        <Asked of={answer}>
+          {orders.length === 0 ? (
+            empty
+          ) : (
+            <ol
+              class="feed"
+              aria-label="Newest orders"
+              style={{ '--rows': Math.min(room, orders.length), '--row': (fills ? height / room : ROW) + 'px' }}
+            >
               {orders.slice(0, room).map(o => (
                 <li key={keyOf(o)} class={entrance(keyOf(o))}>
                   <FeedOrder of={o} />
                 </li>
               ))}
             </ol>
-        )}
-      </Asked>
-    </div>
+          )}
+        </Asked>
+      </div>
     </div>
   )
 }

@@ -174,7 +174,9 @@ export function writer(answer: api.Answer | null) {
     if (answer?.unit === 'ratio') return f.percent(value, top ? 0 : 1) + '%'
     if (answer?.unit === 'seconds') return f.durationText(value)
     if (answer?.unit !== 'money') return f.number(value)
-    return top ? f.moneyAxis(value, currency, exponent, top) : f.figureMoney({ amount: value.toFixed(0), currency, exponent })
+    return top
+      ? f.moneyAxis(value, currency, exponent, top)
+      : f.figureMoney({ amount: value.toFixed(0), currency, exponent })
   }
 }
 

@@ -31,7 +31,10 @@ export function Month({ day }: { day: Day }) {
   const goal = goals.data?.goals.find((g: api.Goal) => g.metric === metric && !g.where?.length)
   const hasGoal = goal && targetOf(goal, start) > 0
   const catalogue = useCatalogue()
-  const view = viewIn(catalogue.metrics.find(m => m.name === metric)!, new URLSearchParams(range))
+  const view = viewIn(
+    catalogue.metrics.find(m => m.name === metric)!,
+    new URLSearchParams(range),
+  )
   const rows = earlier.points.map(point => {
     const [start, end, size] = [Date.parse(point.start), Date.parse(point.end), Number(point.value)]
     const known = f.startOfDay(Math.max(first, stored))

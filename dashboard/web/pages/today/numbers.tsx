@@ -49,7 +49,11 @@ export function Numbers({
                 <span class="sr">Figure</span>
               </th>
               <th class="r">{day.past ? f.day(day.start) : 'Today so far'}</th>
-              {hasNormal && <th class="r" title="On the same weekday and hours in the past 8 weeks">Normal</th>}
+              {hasNormal && (
+                <th class="r" title="On the same weekday and hours in the past 8 weeks">
+                  Normal
+                </th>
+              )}
               {knowsDay(day, 1) && <EarlierHeading day={day} daysBack={1} />}
               {knowsDay(day, 7) && <EarlierHeading day={day} daysBack={7} />}
             </tr>
@@ -166,26 +170,26 @@ export function Matrix({ day, incidents }: { day: Day; incidents: api.Incident[]
       }
     >
       <Asked of={asked}>
-          <table class="today-matrix">
-            <thead>
-              <tr>
-                <th>
-                  <span class="sr">Country</span>
-                </th>
-                {methods.map(method => (
-                  <th>{nameOf('method', method)}</th>
-                ))}
-              </tr>
-            </thead>
-            <tbody>
-              {largest(series, 'country', failing, MAX_COUNTRIES).map(country => (
-                <tr key={country}>
-                  <th scope="row">{nameOf('country', country)}</th>
-                  {methods.map(method => cell({ country, method }))}
-                </tr>
+        <table class="today-matrix">
+          <thead>
+            <tr>
+              <th>
+                <span class="sr">Country</span>
+              </th>
+              {methods.map(method => (
+                <th>{nameOf('method', method)}</th>
               ))}
-            </tbody>
-          </table>
+            </tr>
+          </thead>
+          <tbody>
+            {largest(series, 'country', failing, MAX_COUNTRIES).map(country => (
+              <tr key={country}>
+                <th scope="row">{nameOf('country', country)}</th>
+                {methods.map(method => cell({ country, method }))}
+              </tr>
+            ))}
+          </tbody>
+        </table>
       </Asked>
     </Panel>
   )

@@ -17,7 +17,10 @@ export function Ranked({ rows }: { rows: Row[] }) {
         <li key={href}>
           <a href={href}>
             <i class="metric-bar" style={{ width: Math.max(0, (100 * size) / most) + '%' }} />
-            <bdi class="ell" title={name}>{name}</bdi> <span class="sm muted">{note}</span> {text && <b class="b">{text}</b>}
+            <bdi class="ell" title={name}>
+              {name}
+            </bdi>{' '}
+            <span class="sm muted">{note}</span> {text && <b class="b">{text}</b>}
           </a>
         </li>
       ))}

@@ -40,7 +40,10 @@ export function useIsSmall(day: Day | null) {
   const range = day &&
     ordersAt().first < f.startOfDay(day.start, -1) && { from: iso(f.startOfDay(day.start, -DAYS)), to: iso(day.start) }
   const search = query({ source: 'auto', window: 'day', tz: f.zone(), ...range })
-  const { data, error, loading } = useLive(range ? '/v1/metrics/orders?' + search : null, { interval: 5000, minor: true })
+  const { data, error, loading } = useLive(range ? '/v1/metrics/orders?' + search : null, {
+    interval: 5000,
+    minor: true,
+  })
   if (data) known.current = remembered(data.series[0]?.points.map((p: api.Point) => p.count) ?? []) === 'small'
   if (!range) return false
   // The demo shows today while its older weeks load.

@@ -51,11 +51,18 @@ export function Today() {
   useKeys({ u: undoLast })
   const isLoading = day?.past && loaded.value != null // the page would race through the past days
   const ready = day && !isLoading && catalogue.value.overview.currency && (asked.data || asked.error) && resolved
-  const content = ready && isSmall != null ? (
-    <Report day={day} isSmall={isSmall} list={asked.stale ? null : asked.data} resolved={resolved} reload={asked.reload} />
-  ) : (
-    <Wait />
-  )
+  const content =
+    ready && isSmall != null ? (
+      <Report
+        day={day}
+        isSmall={isSmall}
+        list={asked.stale ? null : asked.data}
+        resolved={resolved}
+        reload={asked.reload}
+      />
+    ) : (
+      <Wait />
+    )
   return isWall() ? (
     <Wall title="Home">{content}</Wall>
   ) : (
@@ -101,7 +108,8 @@ function Wait() {
           <Skeleton height={240} />
         ) : (
           <State icon="inbox" title="Waiting for your first order" height={240} action={connect}>
-See your sales as they happen, and whether they are normal. Connect Shopify, WooCommerce or Stripe, or start with a CSV or Excel export.
+            See your sales as they happen, and whether they are normal. Connect Shopify, WooCommerce or Stripe, or start
+            with a CSV or Excel export.
           </State>
         )}
       </section>
@@ -170,8 +178,14 @@ function Report(props: Props) {
       <Verdict {...{ day, list, resolved, totals, trouble, byDay, isSmall }}>{period}</Verdict>
       <div class={'today-live' + (byDay ? ' by-day' : '')}>
         <div class="col">
-          {byDay ? <Days {...{ day, start, totals }} incidents={open} /> : <Sales day={day} totals={totals} incidents={open} />}
-          {!byDay && metricOf('orders') && <Recent incidents={open} isPast={day.past} hasRates={totals[SUCCESS]?.isShown} />}
+          {byDay ? (
+            <Days {...{ day, start, totals }} incidents={open} />
+          ) : (
+            <Sales day={day} totals={totals} incidents={open} />
+          )}
+          {!byDay && metricOf('orders') && (
+            <Recent incidents={open} isPast={day.past} hasRates={totals[SUCCESS]?.isShown} />
+          )}
         </div>
         <div class="col">
           <Panel id="p-feed" title="Newest orders" span={12} controls={allOrders}>

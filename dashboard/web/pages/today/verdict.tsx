@@ -273,7 +273,8 @@ export function Verdict(props: Props) {
           headline:
             facts.value?.partial || !answer
               ? 'weir is still loading the latest orders'
-              : props.byDay || isUnpaid(answer) ? `Your shop up to ${date}`
+              : props.byDay || isUnpaid(answer)
+                ? `Your shop up to ${date}`
                 : `${title} ${metric === SALES ? 'were' : 'was'} ${total} on ${date}`,
           text: facts.value?.partial ? 'This page may still move on to a later day.' : <OnlyHistory day={day} />,
         }
@@ -299,7 +300,7 @@ export function Verdict(props: Props) {
               <Icon name="down" size="12" />
             </button>
             <WallButton />
-{props.children}
+            {props.children}
           </div>
           <div class="today-details" hidden={!isOpen}>
             <p>{words.text}</p>
