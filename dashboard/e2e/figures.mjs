@@ -126,26 +126,26 @@ export function figures(context) {
     }
 
     await send(UNTIL_NOON)
-    const wall = await openIn(tabs), page = await openIn(tabs, shop.url), asked = []
+    const wall = await openIn(tabs), page = await openIn(tabs, shop.url + '/?show=today'), asked = []
     const SALES = /\/total_sales\?window=all.*&normal/, ORDERS = /\/orders\?window=all.*&normal/
     wall.on('request', r => asked.push(r.url()))
 
     await t.test('Sales follow a sale, and the wall recovers from a cut-off response', async () => {
       const release = await mock(wall, '**/total_sales?window=all*&normal*',
         route => route.fulfill({ contentType: 'application/json', body: '{"series":[' }))
-      await wall.goto(shop.url + '/?wall=1')
+      await wall.goto(shop.url + '/?show=today&wall=1')
       await shows(wall, 'the failure', text('.today-notes'), /Sales: couldn’t refresh/)
       await shows(wall, 'the wall’s state', text('.wall .fresh'), 'Loading· retrying')
       await release()
       await shows(page, 'Sales before the last sale', text('.today-facts dd'), '€365.00')
       await send(LAST_SALE)
       await shows(page, 'the last sale',
-        `[...document.querySelectorAll('.today-now')].slice(0, 5).map(e => e.textContent).join(' ')`,
-        '€375.00 6 €96.25 €235.00 80.0%')
+        `[...document.querySelectorAll('.today-now')].slice(0, 6).map(e => e.textContent).join(' ')`,
+        '€375.00 6 4 €96.25 €235.00 80.0%')
       for (const one of [page, wall]) {
         await shows(one, 'the first screen',
           `[...document.querySelectorAll('.today-facts dt + dd')].map(e => e.textContent).join(' ')`,
-          one === wall ? '€375.00 6 80.0%' : '€375.00 6 €96.25 80.0%')
+          one === wall ? '€375.00 6 80.0%' : '€375.00 6 80.0% 1')
         await read(one, one === wall ? 'the wall' : 'Home', 'Sales')
       }
     })
@@ -154,7 +154,7 @@ export function figures(context) {
       await page.reload()
       await shows(page, 'the minute', text('.today-numbers th:last-child'), / to 13:1\d$/)
       await shows(page, 'Home', text('.today-numbers td:last-child'), '€50.00')
-      await shows(page, 'its change', text('.today-change'), /^7\.5× vs €50\.00 /)
+      await shows(page, 'its change', text('.today-change'), /^up 7\.5×.* vs €50\.00 /)
       await page.click('.today-bridge')
       await shows(page, 'the report', text('.tile .d'), 'up 650.0% vs €50.00')
       await choose(page, '[aria-labelledby=p-chart]', 'Open in Explore')

@@ -32,7 +32,7 @@ export function smallShop(at) {
       ...sale(100 - n, n * DAY + 3600, n % 2 ? 'Shirt - S' : 'Shirt - M', n < 30 ? 20 : 10),
       ...n > 2 ? [event('shipment.dispatched', `o-${100 - n}`, n * DAY, { shipment_id: 's-' + n })] : [],
     ]))
-    await shows(page, 'the 30 days', all('.today-facts dt + dd'), '€600.00; 30; €20.00')
+    await shows(page, 'the 30 days', all('.today-facts dt + dd'), '€600.00; 30; 30; €20.00')
     await page.addInitScript(() => new MutationObserver(() => {
       window.sawToday ||= !!document.querySelector('.today-live:not(.by-day)')
     }).observe(document, { childList: true, subtree: true }))

@@ -79,10 +79,11 @@ function ToShip() {
     href: to('orders', o.id),
     note: o.created_at ? f.newDay(Date.parse(o.created_at), Date.now()) || 'today' : '',
   }))
+  if (!rows.length && !asked.error) return null
   return (
-    <Panel id="p-ship" title="To ship" what={rows.length > 1 ? 'oldest first' : ''} controls={rows.length > 0 && all}>
+    <Panel id="p-ship" title="To ship" what={rows.length > 1 ? 'oldest first' : ''} controls={all}>
       <Asked of={asked}>
-        <p class="today-sum">{list?.total ? plural(list.total, 'order') : 'All shipped'}</p>
+        <p class="today-sum">{plural(list?.total, 'order')}</p>
         <Ranked rows={rows} />
       </Asked>
     </Panel>

@@ -1,4 +1,5 @@
 // The sales of the past 30 days as the page's largest figure, with their chart by day.
+import { query } from '../../api.js'
 import * as f from '../../format.js'
 import { h } from '../../html.js'
 import { AsOf, Asked } from '../../parts.js'
@@ -6,11 +7,14 @@ import { go } from '../../router.js'
 import { ordersAt } from '../../store.js'
 import { BandChart } from '../../ui/band.js'
 import { SALES, shown } from '../../ui/figures.js'
+import { isWall } from '../../ui/wall.js'
 import { IncidentChart, isCharted, useMarks } from './charts.js'
-import { iso, knowsDay, ordersOf, reportLink, soFar, useMetric, writer } from './figures.js'
+import { iso, knowsDay, ordersOf, reportLink, soFar, useMetric, useSends, writer } from './figures.js'
 import { Fact, Lead, Loss, Note } from './lead.js'
 import type { SalesProps } from './sales.js'
 import { DAYS } from './size.js'
+
+const CUSTOMERS = 'buying_customers'
 
 export function Days({ day, start, totals, incidents }: SalesProps & { start: number }) {
   const metric = shown(SALES)
@@ -18,6 +22,8 @@ export function Days({ day, start, totals, incidents }: SalesProps & { start: nu
   const range = { from: iso(start), to: iso(day.end) }
   const whole = { source: 'facts', window: 'all', ...range }
   const [sales, orders] = [useMetric(metric, whole), useMetric('orders', whole)]
+  const sends = useSends()
+  const customers = useMetric(sends('customers') && !isWall() ? CUSTOMERS : null, whole)
   const daily = useMetric(metric, { ...whole, window: 'day', tz: f.zone() })
   const earlier = f.startOfDay(start, -DAYS)
   const isComparable = knowsDay(day, 2 * DAYS - 1) && ordersAt().stored <= earlier
@@ -32,7 +38,7 @@ export function Days({ day, start, totals, incidents }: SalesProps & { start: nu
   }
   return (
     <section class="panel today-sales" aria-label={title}>
-      <AsOf of={[sales.asked, orders.asked, before.asked, asked]} />
+      <AsOf of={[sales.asked, orders.asked, customers.asked, before.asked, asked]} />
       <dl class="today-facts">
         <Lead
           name={title}
@@ -44,6 +50,7 @@ export function Days({ day, start, totals, incidents }: SalesProps & { start: nu
         />
         <Fact name="Orders" href={ordersOf('orders', range, true)} text={orders.text} />
         <Loss day={day} of={incidents}>
+          {customers.answer && <Fact name="Customers" href={'/reports/customers?' + query(range)} text={customers.text} />}
           {isToday && <Fact name={title + ' today'} href={reportLink(day)} text={ofDay} />}
         </Loss>
       </dl>

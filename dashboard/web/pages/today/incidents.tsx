@@ -9,7 +9,7 @@ import { Dialog, sentenceOf } from '../../parts.js'
 import { to } from '../../router.js'
 import { plural } from '../../say.js'
 import { AlertMe } from '../../ui/metric/alertme.js'
-import { estimate, isOfConnection, summaryOf } from '../../ui/items.js'
+import { Silence, estimate, isOfConnection, summaryOf } from '../../ui/items.js'
 import { exploreLink, ordersLink } from '../../links.js'
 import { hasRole } from '../../session.js'
 import { IncidentChart, isCharted } from './charts.js'
@@ -61,7 +61,7 @@ export function IncidentRow({ incident, day, chosen, onChange }: Props) {
   const from = Date.parse(incident.since) - HOUR
   return (
     <li class={'today-incident' + (chosen ? ' chosen' : '')} ref={row} tabIndex={-1}>
-      {status === 'open' ? <Severity of={incident.severity} bare /> : <Icon name="check" />}
+      {status === 'open' && !incident.silence ? <Severity of={incident.severity} bare /> : <Icon name={status === 'open' ? 'clock' : 'check'} />}
       <div class="today-story">
         <h3>
           {isConnection ? (
@@ -95,6 +95,7 @@ export function IncidentRow({ incident, day, chosen, onChange }: Props) {
           ) : (
             <AlertMe metric={metric} where={labels} />
           )}
+          {status === 'open' && <Silence incident={incident} />}
           {hasRole('analyst') && status === 'open' && (
             <button
               class="btn s ghost"

@@ -16,7 +16,7 @@ import { Ranked } from './ranked.js'
 
 const EARLIER = 4
 
-const monthName = (t: number) => f.day(t, false, { day: undefined, month: 'long' })
+const monthName = (t: number, withYear = false) => f.day(t, withYear, { day: undefined, month: 'long' })
 
 export function Month({ day }: { day: Day }) {
   const metric = shown(SALES)
@@ -47,7 +47,7 @@ export function Month({ day }: { day: Day }) {
     </button>
   )
   return (
-    <Panel id="p-month" title={`${titleOf(metric)} in ${monthName(start)}`} controls={button}>
+    <Panel id="p-month" title={`${titleOf(metric)} in ${monthName(start, Date.now() >= Date.parse(range.to))}`} controls={button}>
       <Asked of={sales.asked}>
         {hasGoal ? <Progress {...{ goal, view, catalogue }} /> : <p class="today-sum">{sales.text}</p>}
         <Ranked rows={rows.reverse().slice(0, hasGoal ? EARLIER - 1 : EARLIER)} />

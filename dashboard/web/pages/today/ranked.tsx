@@ -11,12 +11,13 @@ interface Row {
 
 export function Ranked({ rows }: { rows: Row[] }) {
   const most = Math.max(1, ...rows.map(row => row.size ?? 0))
+  const digits = Math.max(...rows.map(row => row.text?.length ?? 0))
   return (
     <ol class="today-ranked">
       {rows.map(({ name, href, note, text, size = 0 }) => (
         <li key={href}>
           <a href={href}>
-            <i class="metric-bar" style={{ width: Math.max(0, (100 * size) / most) + '%' }} />
+            <i class="metric-bar" style={{ width: `calc((100% - ${digits + 3}ch) * ${Math.max(0, size / most)})` }} />
             <bdi class="ell" title={name}>
               {name}
             </bdi>{' '}

@@ -11,7 +11,7 @@ import { route, set } from '../../router.js'
 import { catalogue, fresh, metricOf } from '../../store.js'
 import { Unchecked } from '../../ui/caveats.js'
 import { OrderFeed } from '../../ui/feed.js'
-import { hasCases, openIncidents } from '../../ui/inbox.js'
+import { hasCases, openIncidents, silenced } from '../../ui/inbox.js'
 import { Heading, IncidentItem, isOfConnection } from '../../ui/items.js'
 import { lazy } from '../../ui/lazy.js'
 import { hasOrders } from '../../ui/noorders.js'
@@ -132,8 +132,9 @@ function Report(props: Props) {
   const byDay = hasDays(day) && (chosen ? chosen === 'days' : isSmall)
   const start = byDay ? startOfDays(day) : day.start
   const open = list?.incidents ?? []
+  const listed = [...open, ...silenced.value]
   const id = route.value.params.get('incident')
-  const closed = id && !isWall() && !open.some(i => i.id === id)
+  const closed = id && !isWall() && !listed.some(i => i.id === id)
   const linked = useLive(closed ? '/v1/incidents/' + encodeURIComponent(id) : null)
   const totals = useTotals(day)
   const { trouble } = useHealth()
@@ -147,6 +148,7 @@ function Report(props: Props) {
   )
   const { labels = [] } = metricOf(SUCCESS) ?? {}
   const matrix = totals[SUCCESS]?.isShown && labels.includes('country') && labels.includes('method')
+  const isAlarmed = list?.state === 'below_normal' && (open.length > 0 || !listed.length)
   const allOrders = (
     <a class="link sm" href="/orders">
       All orders
@@ -194,10 +196,10 @@ function Report(props: Props) {
           {hasCases.value && <OpenCases />}
         </div>
       </div>
-      {!isWall() && open.length > 0 && (
+      {!isWall() && listed.length > 0 && (
         <>
           <Heading id="wrong" title="What’s wrong" />
-          {rows(open)}
+          {rows(listed)}
         </>
       )}
       {hasDays(day) && (byDay || !isWall()) && <Business day={day} start={start} />}
@@ -207,7 +209,7 @@ function Report(props: Props) {
           <Earlier day={day} incidents={resolved.filter(i => i.id !== id)} />
           {!byDay && (
             <div class="grid">
-              <Numbers day={day} totals={totals} span={matrix ? 7 : 12} isAlarmed={list?.state === 'below_normal'} />
+              <Numbers day={day} totals={totals} span={matrix ? 7 : 12} isAlarmed={isAlarmed} />
               {matrix && <Matrix day={day} incidents={open} />}
             </div>
           )}

@@ -12,7 +12,8 @@ import { prose, plural } from '../../say.js'
 import { fresh, openedAt } from '../../store.js'
 import { ordersLink } from '../../links.js'
 import { hasRole } from '../../session.js'
-import { incidentLink, isOfConnection, totalLoss } from '../../ui/items.js'
+import { silenced } from '../../ui/inbox.js'
+import { incidentLink, isOfConnection, silencedText, totalLoss } from '../../ui/items.js'
 import { SALES, isUnpaid, shown } from '../../ui/figures.js'
 import { nameOf } from '../../ui/names.js'
 import { WallButton, isWall } from '../../ui/wall.js'
@@ -83,6 +84,11 @@ function judge({ list, day, resolved, totals, isSmall }: Props, recent: ReturnTy
     return { tone, icon: 'warn', state: 'Needs attention', headline: headlineOf(worst), text, incident: worst }
   }
   const last = Math.min(Date.parse(facts.value?.last_order ?? '') || day.now, day.now)
+  const [quiet] = silenced.value
+  if (quiet && !list.incidents.length) {
+    const [state, text] = [silencedText(quiet.silence!), prose(quiet.summary)]
+    return { tone: 'muted', icon: 'bell', state, headline: headlineOf(quiet), text, incident: quiet }
+  }
   if (shop.value.imports_only && !list.incidents.length) {
     const text = 'All orders are from imports. Once your shop is connected, weir says whether it is selling normally.'
     return { tone: 'muted', icon: 'plug', state: 'Imported', headline: `Your shop up to ${f.clock(last)} today`, text }
