@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -13,15 +14,20 @@ import (
 // CodeBlock matches a fenced block. Its groups are the language and the code.
 var CodeBlock = regexp.MustCompile("(?ms)^```(\\w*)\n(.*?)^```$")
 
-// Pages returns the text of README.md and of each page in docs, by path from root, which must end with a slash.
+// Pages returns the text of README.md and of each page in docs and docs/reference, by path from root, which must end
+// with a slash.
 func Pages(t testing.TB, root string) map[string]string {
 	t.Helper()
 	files, err := filepath.Glob(root + "docs/*.md")
 	if err != nil || len(files) < 10 {
 		t.Fatal(files, err)
 	}
+	reference, err := filepath.Glob(root + "docs/reference/*.md")
+	if err != nil || len(reference) == 0 {
+		t.Fatal(reference, err)
+	}
 	pages := map[string]string{}
-	for _, file := range append(files, root+"README.md") {
+	for _, file := range slices.Concat(files, reference, []string{root + "README.md"}) {
 		text, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)
@@ -47,7 +53,8 @@ func Sections(pages map[string]string) map[string]string {
 	return sections
 }
 
-// PlaceInContents returns the offset of a page's row in docs/README.md, or -1 if it has none.
+// PlaceInContents returns the offset of a page's link in the tables of docs/README.md, or -1 if it has none. A
+// reference page is linked at the end of its guide's row, so it comes right after the guide.
 func PlaceInContents(pages map[string]string, page string) int {
-	return strings.LastIndex(pages["docs/README.md"], "]("+filepath.Base(page)+") |")
+	return strings.LastIndex(pages["docs/README.md"], "]("+strings.TrimPrefix(page, "docs/")+") |")
 }
