@@ -19,6 +19,7 @@ import (
 	"weir/views/learning"
 	"weir/views/ledger"
 	"weir/views/normal"
+	"weir/views/panels"
 	"weir/views/query"
 	"weir/views/queue"
 	"weir/views/route"
@@ -64,6 +65,8 @@ type Deps struct {
 	Assessments Assessments
 	// MonitorBook and PanelBook are nil if this server doesn't have them.
 	MonitorBook, PanelBook Book
+	// Mailer is nil if boards can't be mailed.
+	Mailer panels.Mailer
 	// NotifiesIncidents reports that a webhook receiver takes incidents.
 	NotifiesIncidents bool
 	Lists             *lists.Table // nil: all lists are empty
@@ -121,6 +124,7 @@ type Deps struct {
 	Invitation  *Invitation  // nil: there is no link for the first admin
 
 	figures *questions.Routes // set by Features
+	boards  *panels.Routes    // set by Features
 }
 
 // New builds the handler of the whole view server. It runs no tasks.

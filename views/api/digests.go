@@ -1,10 +1,12 @@
 package api
 
 import (
+	"cmp"
 	"context"
 
 	"weir/views/internal/digest/publish"
 	"weir/views/internal/facts/figures"
+	"weir/views/panels"
 )
 
 // Digests says which digests to publish, and where.
@@ -20,6 +22,7 @@ func RunDigests(ctx context.Context, deps Deps, cfg Digests) error {
 		}
 		return r.Reader, r.Close, nil
 	}
+	boards := cmp.Or(deps.boards, &panels.Routes{}) // without routes, there are no schedules
 	return publish.Run(ctx, cfg, &publish.Sources{Catalogue: s.Catalogue, Progress: s.Metrics.Progress, Facts: facts,
-		Incidents: deps.Incidents.List, Ledger: deps.Ledger, Cases: deps.Cases})
+		Incidents: deps.Incidents.List, Ledger: deps.Ledger, Cases: deps.Cases, Schedules: boards.Schedules})
 }

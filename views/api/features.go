@@ -58,6 +58,7 @@ func (d *Deps) Features(s *route.Server) []route.Feature {
 	}
 	figures := d.questions(s)
 	d.figures = figures
+	d.boards = &panels.Routes{Server: s, PanelBook: d.PanelBook, Mailer: d.Mailer}
 	cases := &queue.Routes{Server: s, Cases: d.Cases, Alerts: d.Alerts}
 	known := &entities.Routes{Server: s, Entities: d.Entities, Alerts: d.Alerts, Links: links, ProductName: d.nameOf,
 		OrderList: d.OrderList}
@@ -92,7 +93,7 @@ func (d *Deps) Features(s *route.Server) []route.Feature {
 		d.orders(s, figures),
 		&names.Routes{Server: s, Facts: d.Facts, Connections: d.Connections},
 		&definitions.Routes{Server: s, Book: d.Book},
-		&panels.Routes{Server: s, PanelBook: d.PanelBook},
+		d.boards,
 		&monitors.Routes{Server: s, MonitorBook: d.MonitorBook, Ranges: d.Ranges, Figures: d.OpenFigures,
 			NotifiesIncidents: d.notifiesIncidents, Incidents: d.Incidents},
 		&incidents.Routes{Server: s, Incidents: d.Incidents},

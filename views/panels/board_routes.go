@@ -91,7 +91,7 @@ func (s *Routes) document() *rulebook.Document {
 }
 
 func (s *Routes) listBoards(context.Context, *struct{}) (*boardsOutput, error) {
-	return &boardsOutput{boardList{boardsOf(s.document(), s.Catalogue)}}, nil
+	return &boardsOutput{boardList{boardsOf(s.document())}}, nil
 }
 
 func (s *Routes) listGoals(context.Context, *struct{}) (*goalsOutput, error) {
@@ -128,12 +128,7 @@ func checkVersion(what, ifMatch, version string) error {
 func (s *Routes) changeBoard(ctx context.Context, in *BoardChange,
 	edit func(*rulebook.Document, board) error) (*boardsOutput, error) {
 	err := s.change(ctx, in.Author, func(d *rulebook.Document) error {
-		was := board{ID: in.ID}
-		for _, b := range boardsOf(d, s.Catalogue) {
-			if b.ID == in.ID {
-				was = b
-			}
-		}
+		was := boardIn(d, in.ID)
 		if err := checkVersion("board", in.IfMatch, was.Version); err != nil {
 			return err
 		}
@@ -151,12 +146,19 @@ func (s *Routes) putBoard(ctx context.Context, in *putBoardInput) (*boardsOutput
 	})
 }
 
+func noSuchBoard(id string) error {
+	return route.NoSuch("there is no such board; GET /v1/boards lists them", id)
+}
+
 func (s *Routes) deleteBoard(ctx context.Context, in *BoardChange) (*boardsOutput, error) {
 	return s.changeBoard(ctx, in, func(d *rulebook.Document, was board) error {
 		if was.Version == "" {
-			return route.NoSuch("there is no such board; GET /v1/boards lists them", in.ID)
+			return noSuchBoard(in.ID)
 		}
 		discard(d, boardPrefix+in.ID)
+		if in.ID != overviewID {
+			discard(d, schedulePrefix+in.ID)
+		}
 		return nil
 	})
 }

@@ -2,6 +2,7 @@ package panels
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"net/url"
 	"reflect"
@@ -31,6 +32,8 @@ type board struct {
 	Version string       `json:"version" doc:"changes with the board; for use in If-Match"`
 	Title   string       `json:"title"`
 	Panels  []boardPanel `json:"panels" doc:"in reading order"`
+
+	Schedule *boardMail `json:"schedule,omitempty" doc:"if the board is mailed regularly"`
 }
 
 // boardBody is a board as it is sent and stored.
@@ -42,9 +45,9 @@ type boardBody struct {
 // boardPanel is a figure or a list on a board. Its figure needn't exist, or removing a metric would freeze the board.
 type boardPanel struct {
 	ID     string `json:"id" pattern:"^(team:)?[a-z][a-z0-9_-]{0,63}$" doc:"on Overview, team:ID is a team panel"`
-	Show   string `json:"show" enum:"number,chart,table,funnel,orders,cases,incidents,stuck,report"`
+	Show   string `json:"show" enum:"number,chart,table,funnel,orders,cases,incidents,stuck,report,text"`
 	Width  int    `json:"width" minimum:"2" maximum:"12" doc:"in twelfths of the page"`
-	Height int    `json:"height" minimum:"2" maximum:"12" doc:"in rows; a number needs two"`
+	Height int    `json:"height" minimum:"1" maximum:"12" doc:"in rows; a number needs two"`
 	Title  string `json:"title,omitempty" maxLength:"80" doc:"by default, that of the figure or list"`
 	Range  string `json:"range,omitempty" pattern:"^[a-z0-9-]{1,16}$" doc:"such as today; by default, the page's"`
 
@@ -56,6 +59,10 @@ type boardPanel struct {
 	Worse    string   `json:"worse,omitempty" enum:"up,down" doc:"the direction that is bad"`
 
 	Query string `json:"query,omitempty" maxLength:"600" doc:"parameters of a list, such as state=unshipped"`
+	Text  string `json:"text,omitempty" maxLength:"2000" doc:"the plain text of a text panel"`
+	Draw  string `json:"draw,omitempty" enum:"bars,lines,heat,pivot" doc:"how a table is drawn; by default, as a list"`
+
+	Optional bool `json:"optional,omitempty" doc:"the panel is hidden while the shop sends no data for it"`
 }
 
 // listParameters has the parameters that each kind of list may keep. The others can hold personal data.
@@ -94,6 +101,10 @@ func (p *boardPanel) check() error {
 		return fmt.Errorf("a %s needs a metric", p.Show)
 	case p.Show == "table" && len(p.By) == 0:
 		return fmt.Errorf("a %s needs a field in by", p.Show)
+	case p.Show == "text" && p.Title+p.Text == "":
+		return errors.New("enter a title or some text")
+	case p.Show != "text" && p.Height < 2:
+		return errors.New("only text can be one row high")
 	}
 	parameters, err := url.ParseQuery(p.Query)
 	if err != nil {
@@ -109,31 +120,31 @@ func (p *boardPanel) check() error {
 }
 
 // defaultOverview returns Overview as it is until somebody changes it.
-func defaultOverview(catalogue *query.Catalogue) boardBody {
+func defaultOverview() boardBody {
 	const sales = "total_sales"
 	var all []boardPanel
-	for _, name := range []string{sales, "orders", "average_order_value", "payment_success_rate", "time_to_ship",
+	for i, name := range []string{sales, "orders", "average_order_value", "payment_success_rate", "time_to_ship",
 		"on_time_rate"} {
-		all = append(all, boardPanel{ID: "total-" + name, Show: "number", Metric: name, Width: 2, Height: 2})
+		all = append(all, boardPanel{ID: "total-" + name, Show: "number", Metric: name, Width: 2, Height: 2,
+			Optional: i > 2})
+	}
+	split := func(id, name, by string) boardPanel {
+		return boardPanel{ID: id, Show: "table", Metric: name, By: []string{by}, Width: 4, Height: 4, Optional: true}
 	}
 	all = append(all,
 		boardPanel{ID: "revenue", Show: "chart", Metric: sales, Width: 8, Height: 5},
 		boardPanel{ID: "funnel", Show: "funnel", Width: 4, Height: 5},
-		boardPanel{ID: "top", Show: "table", Metric: "product_sales", By: []string{"category"}, Width: 4, Height: 4},
-		boardPanel{ID: "countries", Show: "table", Metric: sales, By: []string{"country"}, Width: 4, Height: 4},
-		boardPanel{ID: "orders", Show: "chart", Metric: "orders", Width: 4, Height: 4})
-	for _, name := range []string{"logins_failed", "accounts_created"} {
-		if _, err := catalogue.Parse(name, url.Values{}); err == nil {
-			all = append(all, boardPanel{ID: name, Show: "chart", Metric: name, Width: 6, Height: 4})
-		}
-	}
+		split("products", "product_sales", "base_product"),
+		split("top", "product_sales", "category"),
+		split("countries", sales, "country"),
+		boardPanel{ID: "orders", Show: "chart", Metric: "orders", Width: 12, Height: 4})
 	return boardBody{Title: "Overview", Panels: all}
 }
 
 // boardsOf returns Overview, and then the other boards in the order in which they were added.
-func boardsOf(d *rulebook.Document, catalogue *query.Catalogue) []board {
+func boardsOf(d *rulebook.Document) []board {
 	all := []board{{ID: overviewID}}
-	overview := defaultOverview(catalogue)
+	overview := defaultOverview()
 	for id, body := range stored[boardBody](d, boardPrefix) {
 		if id == overviewID {
 			overview = body
@@ -142,10 +153,24 @@ func boardsOf(d *rulebook.Document, catalogue *query.Catalogue) []board {
 		}
 	}
 	all[0].Title, all[0].Panels = overview.Title, withTeam(overview.Panels, List(d))
+	schedules := schedulesOf(d)
 	for i := range all {
+		if s, ok := schedules[all[i].ID]; ok {
+			all[i].Schedule = &s.boardMail
+		}
 		all[i].Version = digest(all[i])
 	}
 	return all
+}
+
+// boardIn returns one board. If there is none, it has only its id.
+func boardIn(d *rulebook.Document, id string) board {
+	for _, b := range boardsOf(d) {
+		if b.ID == id {
+			return b
+		}
+	}
+	return board{ID: id}
 }
 
 // withTeam puts the team's panels into their places, and appends those that have none yet.
@@ -176,6 +201,7 @@ func putBoard(d *rulebook.Document, was board, next boardBody, catalogue *query.
 			err = fmt.Errorf("another panel has the id %s", p.ID)
 		} else if !slices.ContainsFunc(was.Panels, func(old boardPanel) bool { return digest(old) == digest(p) }) {
 			p.Title = event.MaskCardNumbers(strings.TrimSpace(p.Title))
+			p.Text = event.MaskCardNumbers(strings.TrimSpace(p.Text))
 			err = p.check()
 		}
 		if err != nil {

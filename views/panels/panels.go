@@ -49,7 +49,7 @@ func Parse(file string, yaml []byte, catalogue *query.Catalogue) (rulebook.Docum
 
 // CheckNumber returns an error if a document has too many panels.
 func CheckNumber(d *rulebook.Document) error {
-	if len(d.Entries)-count(d, boardPrefix)-count(d, goalPrefix) > maxPanels {
+	if len(d.Entries)-count(d, boardPrefix)-count(d, goalPrefix)-count(d, schedulePrefix) > maxPanels {
 		return fmt.Errorf("the dashboard can have at most %d panels; remove one first", maxPanels)
 	}
 	return nil

@@ -14,6 +14,7 @@ import (
 type Routes struct {
 	*route.Server
 	PanelBook definitions.Book // may be nil
+	Mailer    Mailer           // may be nil
 }
 
 // Feature returns what the feature adds to a view server.
@@ -30,10 +31,12 @@ var masks = []route.Mask{
 	route.Impersonal[Panel](),
 	route.Impersonal[boardsOutput](),
 	route.Impersonal[goalsOutput](),
+	route.Impersonal[receiversOutput](), // the team's addresses, not those of customers
 }
 
 func (s *Routes) routes(r route.Router) {
 	s.boardRoutes(r)
+	s.mailRoutes(r)
 	b := &definitions.Handlers[panelsOutput, panelOutput]{Server: s.Server, Of: rulebook.Panels, Book: s.PanelBook,
 		PutNote: "A panel can't filter on personal data.",
 		All:     s.allPanels, Page: (*panelsOutput).page, One: (*panelsOutput).one}

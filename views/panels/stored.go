@@ -15,14 +15,16 @@ import (
 	"weir/topology/metric"
 	"weir/topology/rulebook"
 	"weir/views/internal/facts"
+	"weir/views/internal/facts/figures"
 	"weir/views/personal"
 )
 
 // Boards and goals are entries of the panels' book, in JSON. No panel can have an id with a colon, so none replaces
 // them. Earlier versions of weir can't read them as panels, so they skip them in lists and keep them in writes.
 const (
-	boardPrefix = "board:"
-	goalPrefix  = "goal:"
+	boardPrefix    = "board:"
+	goalPrefix     = "goal:"
+	schedulePrefix = "schedule:"
 )
 
 func isPanel(e rulebook.Rule) bool { return !strings.Contains(e.ID, ":") }
@@ -77,19 +79,20 @@ func digest(value any) string {
 // A comma would hide a second condition from checkConditions.
 var condition = regexp.MustCompile(`^([\w.]+)(?:!?:|[<>]=?|~)([^,]*)$`)
 
+func isPersonal(field string) bool {
+	return personal.IsLabel(field) || figures.IsPersonal(facts.NewSchema().WithExtra(), field)
+}
+
 // checkConditions refuses conditions on personal data. Every role sees boards and goals, and erasing a customer
 // doesn't rewrite their revisions.
 func checkConditions(where []string) error {
-	schema := facts.NewSchema().WithExtra()
 	for _, text := range where {
 		m := condition.FindStringSubmatch(text)
 		if m == nil || len(text) > maxFilterBytes {
 			return errors.New("each filter must be one short condition, such as country:FR; write a comma as %2C")
 		}
 		field, value := m[1], m[2]
-		isPersonal := func(c facts.Column) bool { return c.Personal && c.Name == field }
-		if value != metric.None &&
-			(personal.IsLabel(field) || slices.ContainsFunc(slices.Concat(schema.Columns[:]...), isPersonal)) {
+		if value != metric.None && isPersonal(field) {
 			return fmt.Errorf("%s is personal data, which a board or goal can't keep; remove this filter", field)
 		}
 	}

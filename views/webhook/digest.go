@@ -20,15 +20,17 @@ const (
 )
 
 var digestEvents = map[string]string{digest.TypePrefix + digest.Daily: eventDaily,
-	digest.TypePrefix + digest.Weekly: eventWeekly}
+	digest.TypePrefix + digest.Weekly: eventWeekly, digest.TypePrefix + digest.Boards: eventBoards}
 
 // DigestsGroup returns the consumer group that delivers the receiver's digests, without topics.prefix. It returns "" if
 // the receiver doesn't get digests.
-func (r Receiver) DigestsGroup() string { return r.groupFor(digestsSuffix, eventDaily, eventWeekly) }
+func (r Receiver) DigestsGroup() string {
+	return r.groupFor(digestsSuffix, eventDaily, eventWeekly, eventBoards)
+}
 
 // Digests returns the kinds of digest that any of the receivers gets.
 func Digests(receivers []Receiver) (kinds []string) {
-	for _, kind := range []string{digest.Daily, digest.Weekly} {
+	for _, kind := range []string{digest.Daily, digest.Weekly, digest.Boards} {
 		for _, r := range receivers {
 			if r.groupFor(digestsSuffix, digestEvents[digest.TypePrefix+kind]) != "" {
 				kinds = append(kinds, kind)
@@ -77,13 +79,7 @@ func digestNotice(e *cloudEvent[digest.Digest], o origin) notice {
 			{"Held", moneyIfAny(f.Held)}, {"Blocked at checkout", moneyIfAny(f.Blocked)},
 			{"Fraud that matched, but went through", moneyIfAny(f.Flagged)}, {"Fraud missed", moneyIfAny(f.Missed)}}})
 	}
-	if len(d.Warnings) > 0 {
-		var notes []string
-		for _, text := range d.Warnings {
-			notes = append(notes, prose(text))
-		}
-		n.add(part{Heading: "Notes"}, part{Items: notes})
-	}
+	n.addNotes(d.Warnings)
 	if steps := digestAdvice(d); steps != nil {
 		n.add(part{Heading: "What to do"}, part{Items: steps})
 	}

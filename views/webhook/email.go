@@ -25,6 +25,8 @@ var textMail = text.Must(text.New("").Parse(`{{with .Shop}}{{.}}
 {{with .Heading}}== {{.}} ==
 {{end}}{{with .Text}}{{.}}
 {{end}}{{range .Fields}}{{.Name}}: {{.Value}}
+{{end}}{{range .Rows}}{{.Name}}{{with .Value}}: {{.}}{{end}}{{with .Change}} ({{.}}){{end}}
+{{end}}{{with .Chart}}Highest: {{.Highest}}
 {{end}}{{range .Items}}- {{.}}
 {{end}}{{end}}
 {{with .Link}}{{$.LinkText}}: {{.}}
@@ -43,6 +45,15 @@ var htmlMail = html.Must(html.New("").Parse(`<!doctype html>
 {{- with .Fields}}<table style="border-collapse:collapse">{{range .}}
 <tr><th style="text-align:left;vertical-align:top;font-weight:400;padding:2px 24px 2px 0">{{.Name}}</th>
 <td style="vertical-align:top"><b>{{.Value}}</b></td></tr>{{end}}</table>{{end}}
+{{- with .Rows}}<table style="width:100%;border-collapse:collapse">{{range .}}
+<tr><th style="text-align:left;font-weight:400;padding:4px 0">{{.Name}}
+{{- with .Bar}}<div style="width:{{.}}%;border-top:4px solid #7ba4ec"></div>{{end}}</th>
+<td style="width:20%;text-align:right;white-space:nowrap;padding:4px 12px"><b>{{.Value}}</b></td>
+<td style="width:32%;font-size:13px">{{.Change}}</td></tr>{{end}}</table>{{end}}
+{{- with .Chart}}<table role="presentation" style="width:100%;table-layout:fixed;border-bottom:1px solid #ccc"><tr>
+{{range .Heights}}<td style="padding:0;vertical-align:bottom"><div style="border-top:{{.}}px solid #7ba4ec"></div></td>
+{{end}}</tr></table><table role="presentation" style="width:100%;font-size:12px"><tr><td>{{.First}}</td>
+<td style="text-align:center">Highest: {{.Highest}}</td><td style="text-align:right">{{.Last}}</td></tr></table>{{end}}
 {{- with .Items}}<ul style="padding-left:20px">{{range .}}<li>{{.}}</li>{{end}}</ul>{{end}}
 {{end}}
 {{- with .Link}}<p style="margin:24px 0"><a href="{{.}}"

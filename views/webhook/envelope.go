@@ -47,6 +47,8 @@ func parse(value []byte) (*envelope, error) {
 		return wrap(value, "incident event", incidentIsFor, incidentNotice)
 	case strings.HasPrefix(e.Type, caseevents.TypePrefix):
 		return wrap(value, "case event", caseIsFor, caseNotice)
+	case e.Type == digest.TypePrefix+digest.Boards:
+		return wrap(value, "board", boardIsFor, boardNotice)
 	case strings.HasPrefix(e.Type, digest.TypePrefix):
 		return wrap(value, "digest", digestIsFor, digestNotice)
 	}

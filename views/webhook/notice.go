@@ -9,6 +9,7 @@ import (
 
 	"weir/topology/alert"
 	"weir/topology/rule"
+	"weir/views/internal/digest"
 )
 
 // notice is a message for people, in plain text. Slack and email each escape it and lay it out in their own way.
@@ -28,6 +29,10 @@ type part struct {
 	Text    string
 	Fields  []field
 	Items   []string
+
+	// Only emails show these.
+	Rows  []digest.Row
+	Chart *digest.Chart
 }
 
 type field struct{ Name, Value string }
@@ -38,7 +43,7 @@ const shownPredicates = 5
 func (n *notice) add(parts ...part) {
 	for _, p := range parts {
 		p.Fields = slices.DeleteFunc(p.Fields, func(f field) bool { return f.Value == "" })
-		if p.Heading != "" || p.Text != "" || len(p.Fields)+len(p.Items) > 0 {
+		if p.Heading != "" || p.Text != "" || len(p.Fields)+len(p.Items)+len(p.Rows) > 0 || p.Chart != nil {
 			n.Parts = append(n.Parts, p)
 		}
 	}
@@ -50,6 +55,20 @@ func (n *notice) advise(text string) {
 		n.add(part{Heading: "What to do"}, part{Text: text})
 	}
 }
+
+// addNotes lists weir's warnings, if there are any.
+func (n *notice) addNotes(warnings []string) {
+	var notes []string
+	for _, text := range warnings {
+		notes = append(notes, prose(text))
+	}
+	if notes != nil {
+		n.add(part{Heading: "Notes"}, part{Items: notes})
+	}
+}
+
+// advise ends a notice with what its reader should do.
+func (n *notice) advise(text string) { n.add(part{Heading: "What to do"}, part{Text: text}) }
 
 var lineBreaks = regexp.MustCompile(`[\n\v\f\r\x{85}\x{2028}\x{2029}]+`)
 
@@ -63,7 +82,11 @@ func (n notice) finish(shop string) notice {
 		out.Subject = "[" + out.Shop + "] " + out.Subject
 	}
 	for _, p := range n.Parts {
-		q := part{Heading: line(p.Heading), Text: line(p.Text)}
+		q := part{Heading: line(p.Heading), Text: line(p.Text), Chart: p.Chart}
+		for _, r := range p.Rows {
+			r.Name = line(r.Name)
+			q.Rows = append(q.Rows, r)
+		}
 		for _, f := range p.Fields {
 			q.Fields = append(q.Fields, field{line(f.Name), line(f.Value)})
 		}

@@ -95,7 +95,7 @@ const Hidden = "(set, not shown)"
 var (
 	formats = []Format{CloudEvents, Slack, Alertmanager, Email}
 	kinds   = []string{"opened", "updated", "ended", "withdrawn", "moved", "decided", eventIncidents, eventCases,
-		eventDaily, eventWeekly}
+		eventDaily, eventWeekly, eventBoards}
 	severities = []string{"low", "medium", "high", "critical"}
 	validName  = regexp.MustCompile(`^[a-z0-9][a-z0-9_-]{0,62}$`)
 )
@@ -255,6 +255,7 @@ func (r Receiver) mistakes() []error {
 		"events: cases is not supported with format alertmanager; use cloudevents or slack")
 	fail(r.DigestsGroup() != "" && r.Format == Alertmanager,
 		"events: digests are not supported with format alertmanager; use email, slack or cloudevents")
+	fail(r.TakesBoards() && r.Format != Email, "events: boards requires format email")
 	return append(errs, r.emailMistakes()...)
 }
 

@@ -98,7 +98,7 @@ type ReceiverChange struct {
 	Secret      *string  `json:"secret,omitempty" maxLength:"1000" doc:"the mail server's password, or the secret to sign with. Omit it to keep the stored one, which is only possible for the same URL"`
 	From        string   `json:"from,omitempty" maxLength:"320"`
 	To          []string `json:"to,omitempty" maxItems:"50"`
-	Events      []string `json:"events" minItems:"1" maxItems:"4" enum:"cases,incidents,daily_digest,weekly_digest"`
+	Events      []string `json:"events" minItems:"1" maxItems:"5" enum:"cases,incidents,daily_digest,weekly_digest,boards"`
 	MinSeverity string   `json:"min_severity,omitempty" enum:"low,medium,high,critical"`
 	Dashboard   string   `json:"dashboard,omitempty" maxLength:"500" doc:"the dashboard's URL, for links in messages if serve.public_url isn't set"`
 }

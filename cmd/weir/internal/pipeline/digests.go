@@ -3,6 +3,7 @@ package pipeline
 import (
 	"context"
 
+	"weir/cmd/weir/internal/settings"
 	"weir/views/api"
 	"weir/views/webhook"
 )
@@ -14,4 +15,33 @@ func (w *wiring) digests() func(context.Context) error {
 		return api.RunDigests(ctx, *w.served, api.Digests{Kafka: cfg.Kafka, Topic: cfg.DigestsTopic(), Kinds: kinds,
 			Session: cfg.SessionTimeout, Logger: w.deps.Logger})
 	})
+}
+
+// mailer implements panels.Mailer.
+type mailer struct {
+	*webhook.Sender
+	receivers func() []webhook.Receiver
+}
+
+func (m mailer) Recipients() map[string][]string {
+	all := map[string][]string{}
+	for _, r := range m.receivers() {
+		if r.TakesBoards() {
+			all[r.Name] = r.To
+		}
+	}
+	return all
+}
+
+// serveMail lets boards be mailed, unless this installation must notify nobody.
+func (w *wiring) serveMail() {
+	stored := w.deps.Settings
+	configured := settings.Configured(w.cfg, stored)
+	m := mailer{webhook.NewSender(configured, w.cfg.Serve.PublicURL), func() []webhook.Receiver { return configured }}
+	if stored != nil {
+		m.Stored, m.receivers = stored.Receivers, stored.Subscribers
+	}
+	if !w.cfg.Muted {
+		w.served.Mailer = m
+	}
 }

@@ -9,6 +9,7 @@ import (
 // features is the list of a view server's features. Add a new one at its end; api.Deps has those that programs can also
 // assemble without this package.
 func (w *wiring) features(server *route.Server) []route.Feature {
+	w.serveMail()
 	return append(w.served.Features(server),
 		background("case events", w.caseEvents()),
 		background("digests", w.digests()),

@@ -35,6 +35,7 @@ type Sources struct {
 	Incidents func(incidents.Filter) (*incidents.IncidentList, error)
 	Ledger    *ledger.Service // nil if fraud detection is off
 	Cases     *queue.Service
+	Schedules func() []digest.Schedule
 }
 
 // hasCounted reports whether the tables have all of a period. A shop that only imports files has no news to report.
@@ -103,7 +104,7 @@ func (s *Sources) sales(ctx context.Context, r *figures.Reader, amount, count st
 	if !hasMoney || !hasOrders {
 		return nil, fmt.Errorf("the metrics %s and %s must count stored orders", amount, count)
 	}
-	weekBefore := digest.Period{From: day(p.From, -7), To: day(p.To, -7)}
+	weekBefore := digest.Period{From: digest.Day(p.From, -7), To: digest.Day(p.To, -7)}
 	q := why.Question{Figure: money, After: inMillis(p), Before: inMillis(weekBefore),
 		Zone: p.From.Location(), Convert: true}
 	e, err := why.Explain(ctx, r, q)

@@ -45,7 +45,7 @@ func (p published) apply(kind string, value []byte) error {
 type publisher struct {
 	Config
 	*Sources
-	failingSince map[string]time.Time // by kind
+	failingSince map[string]time.Time // by key
 }
 
 // Run takes part in the election until ctx ends, and publishes the digests that are due while this server is elected.
@@ -63,24 +63,52 @@ func Run(ctx context.Context, cfg Config, sources *Sources) error {
 func (p *publisher) lead(ctx context.Context, term election.Term[published]) error {
 	for pauses := (retry.Growing{First: firstCheck, Longest: checkEvery}); retry.Pause(ctx, pauses.Next()); {
 		for _, kind := range p.Kinds {
-			e := p.due(ctx, kind, term.State[kind], time.Now())
-			if e == nil {
-				continue
-			}
-			value, err := json.Marshal(e)
-			if err != nil {
+			if err := p.publish(ctx, term, kind); err != nil {
 				return err
 			}
-			err = term.Writer.Commit(ctx, &kgo.Record{Topic: p.Topic.Name, Key: []byte(kind), Value: value,
-				Headers: []kgo.RecordHeader{{Key: "content-type", Value: []byte(alert.ContentType)}}})
-			if err != nil {
-				return err
-			}
-			term.State[kind] = e.ID
-			p.Logger.Info("digest published", "id", e.ID)
 		}
 	}
 	return nil
+}
+
+func (p *publisher) publish(ctx context.Context, term election.Term[published], kind string) error {
+	if kind == digest.Boards {
+		return p.publishBoards(ctx, term)
+	}
+	e := p.due(ctx, kind, term.State[kind], time.Now())
+	if e == nil {
+		return nil
+	}
+	value, err := json.Marshal(e)
+	if err != nil {
+		return err
+	}
+	return p.commit(ctx, term, kind, e.ID, value)
+}
+
+func (p *publisher) commit(ctx context.Context, term election.Term[published], key, id string, value []byte) error {
+	err := term.Writer.Commit(ctx, &kgo.Record{Topic: p.Topic.Name, Key: []byte(key), Value: value,
+		Headers: []kgo.RecordHeader{{Key: "content-type", Value: []byte(alert.ContentType)}}})
+	if err == nil {
+		term.State[key] = id
+		p.Logger.Info("digest published", "id", id)
+	}
+	return err
+}
+
+// waits reports whether a digest that was composed with an error gets another attempt.
+func (p *publisher) waits(key, id string, err error, now time.Time) bool {
+	if err != nil {
+		if p.failingSince[key].IsZero() {
+			p.failingSince[key] = now
+		}
+		if now.Sub(p.failingSince[key]) < patience {
+			return true
+		}
+		p.Logger.Warn("digest incomplete; sending the rest", "id", id, "error", err)
+	}
+	delete(p.failingSince, key)
+	return false
 }
 
 // due returns the digest to publish after the one with the given id, or nil if there is none yet.
@@ -93,16 +121,7 @@ func (p *publisher) due(ctx context.Context, kind, lastID string, now time.Time)
 	ctx, cancel := context.WithTimeout(ctx, composeWithin)
 	defer cancel()
 	d, err := p.compose(ctx, period)
-	if err != nil {
-		if p.failingSince[kind].IsZero() {
-			p.failingSince[kind] = now
-		}
-		if now.Sub(p.failingSince[kind]) < patience {
-			return nil
-		}
-		p.Logger.Warn("digest incomplete; sending the rest", "id", id, "error", err)
-	}
-	if delete(p.failingSince, kind); d == nil {
+	if p.waits(kind, id, err, now) || d == nil {
 		return nil
 	}
 	return &digest.Event{SpecVersion: "1.0", ID: id, Source: "weir/" + p.Topic.Name,
