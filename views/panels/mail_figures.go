@@ -104,7 +104,23 @@ func (c *composer) compared(ctx context.Context, p boardPanel) (now, before *rea
 	return now, before, err
 }
 
+// lacksData reports whether the shop has never sent what a panel needs. Without declines, every payment succeeds.
+func (c *composer) lacksData(ctx context.Context, p boardPanel) bool {
+	r, err := c.read(ctx, p, mail.Period{}, query.WindowAll)
+	if err != nil {
+		return errors.Is(err, errOnlyOnBoard)
+	}
+	return !slices.ContainsFunc(r.Series, func(s query.Series) bool {
+		v := r.of(p.By, s.Labels)
+		return !math.IsNaN(v) && (p.Metric != "payment_success_rate" || v < 1) &&
+			(len(p.By) == 0 || s.Labels[p.By[0]] != metric.None)
+	})
+}
+
 func (c *composer) addFigure(ctx context.Context, p boardPanel) error {
+	if p.Optional && c.lacksData(ctx, p) {
+		return nil
+	}
 	section := mail.Section{Title: c.headingOf(p)}
 	if p.Show == "number" || p.Show == "chart" {
 		p.By = nil
@@ -115,13 +131,6 @@ func (c *composer) addFigure(ctx context.Context, p boardPanel) error {
 	now, before, err := c.compared(ctx, p)
 	if err != nil {
 		return err
-	}
-	hasData := func(s query.Series) bool {
-		return len(s.Points) > 0 && !math.IsNaN(valueOf(s.Points[0])) &&
-			(len(p.By) == 0 || s.Labels[p.By[0]] != metric.None)
-	}
-	if p.Optional && !slices.ContainsFunc(now.Series, hasData) {
-		return nil
 	}
 	c.noteGaps(section.Title, now)
 	if len(p.By) > 0 {

@@ -75,6 +75,8 @@ func nameOf(field, value string) string {
 	switch {
 	case value == metric.None && field == "coupon":
 		return "No coupon"
+	case field == "hour_of_day":
+		return value + ":00"
 	case value == metric.None || value == "":
 		return "Unknown"
 	case slices.Contains(codeFields, field) && plainWord.MatchString(value):
@@ -102,7 +104,7 @@ func written(v float64, unit, currency string) string {
 	case math.IsNaN(v):
 		return "–"
 	case unit == metric.Money:
-		digits := query.Exponent(currency)
+		digits := *cmp.Or(query.Exponent(currency), new(2))
 		if v = math.Round(v) / math.Pow10(digits); math.Abs(v) >= wholeFrom {
 			v, digits = math.Round(v), 0
 		}

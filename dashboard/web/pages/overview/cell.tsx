@@ -3,7 +3,6 @@ import type { FunctionComponent } from 'preact'
 import type * as api from 'weir/api'
 import { query } from '../../api.js'
 import { Fragment, h } from '../../html.js'
-import { Icon } from '../../icons.js'
 import { rangeOf } from '../../model.js'
 import { Boundary, Panel, State } from '../../parts.js'
 import { route, to } from '../../router.js'
@@ -23,10 +22,11 @@ import { Tile } from './tile.js'
 
 const Entries = lazy(() => import('../../ui/metric/entries.js').then(m => m.Entries))
 const Funnel = lazy(() => import('./funnel.js').then(m => m.Funnel))
-const Handles = lazy(() => import('./handles.js').then(m => m.Handles))
 const List = lazy(() => import('./lists.js').then(m => m.List))
 const MetricChart = lazy(() => import('../../ui/metric/chart.js').then(m => m.MetricChart))
+const PicturePanel = lazy(() => import('../../ui/metric/picture.js').then(m => m.PicturePanel))
 const Rows = lazy(() => import('./rows.js').then(m => m.Rows))
+const Text = lazy(() => import('./text.js').then(m => m.Text))
 const WorstRows = lazy(() => import('../../ui/metric/breakdown.js').then(m => m.WorstRows))
 
 /** The reports' tables, and what shows one of them. */
@@ -35,7 +35,7 @@ export interface Reports {
   Table: FunctionComponent<{ panel: Pin; view: View; catalogue: Catalogue; frame: object }>
 }
 
-interface Scope {
+export interface Scope {
   /** The page's range, comparison and filters. */
   view: View
   catalogue: Catalogue
@@ -58,6 +58,14 @@ function figureName(panel: Pin, { view, catalogue }: Scope) {
   const fits = (name: string) => catalogue.metrics.some(m => m.name === name && !missingField(m, panel))
   return [...(isOfItems && OF_ITEMS[metric] ? [shown(OF_ITEMS[metric])] : []), shown(metric)].find(fits) ?? metric
 }
+
+/** Reports whether a panel's figure exists, with the fields that the panel uses. */
+export function isAnswerable(panel: Pin, scope: Scope) {
+  const name = figureName(panel, scope)
+  return !name || scope.catalogue.metrics.some(m => m.name === name && !missingField(m, panel))
+}
+
+export const titleIn = (panel: Pin, scope: Scope) => panel.title || usualTitle({ ...panel, metric: figureName(panel, scope) })
 
 /** Says what sets a panel apart from the page. */
 function scopeWord(panel: Pin) {
@@ -103,21 +111,17 @@ function Figure({ panel, name, frame: plain, scope }: { panel: Pin; name: string
   const shared = scope.view.where.filter(([label]) => show !== 'table' || !by.includes(label))
   const hasItems = metric.table === 'items' || metric.labels.includes('category')
   const { where, note } = combine(filtersOf(panel), shared, fieldsOf(metric), hasItems)
-  const own = query({ where: whereParam(where), by: by.join(), quantile, worse })
+  const own = query({ where: whereParam(where), by: by.join(), quantile, worse, draw: show === 'table' ? (panel.draw ?? 'list') : '' })
   const params = new URLSearchParams(`${paramsOf(panel, scope.view)}&${own}`)
   const view = { ...viewIn(metric, params), by }
   const period = periodOf(view, watermarkOf(catalogue, view))
   if (!period) return problem('No values are kept for this range', 'Choose a later or shorter range.')
 
   const href = `${to('explore', name)}?${params}`
-  const controls = (
-    <a class="btn ghost s sq" href={href} aria-label={'Explore ' + plain.title} title="Open in Explore">
-      <Icon name="search" size="14" />
-    </a>
-  )
-  const props = { frame: { ...plain, controls }, view, catalogue, note }
+  const menu = [{ label: 'Open in Explore', icon: 'search', href }]
+  const props = { frame: { ...plain, menu }, view, catalogue, note }
   if (show === 'number') return <Tile {...props} href={href} />
-  if (show === 'table') return <Rows {...props} />
+  if (show === 'table') return panel.draw ? <PicturePanel {...props} draw={panel.draw} /> : <Rows {...props} />
   if (show === 'funnel') return <Funnel {...props} />
   const narrow = (row: View['where']) => {
     const others = scope.view.where.filter(([label]) => !by.includes(label))
@@ -141,38 +145,22 @@ function Figure({ panel, name, frame: plain, scope }: { panel: Pin; name: string
   )
 }
 
-interface Props {
-  panel: api.BoardPanel
-  board: api.Board
-  isArranging: boolean
-  scope: Scope
-}
-
-export function Cell({ panel, board, isArranging, scope }: Props) {
+export function Content({ panel, scope, inert }: { panel: api.BoardPanel; scope: Scope; inert: boolean }) {
   const { view, catalogue, reports } = scope
   const name = figureName(panel, scope)
-  const title = panel.title || usualTitle({ ...panel, metric: name })
-  const frame = { id: 'p-' + panel.id, title, what: scopeWord(panel) }
-  const size = panel.width <= 3 ? 'narrow' : panel.width <= 6 ? 'medium' : 'wide'
+  const frame = { id: 'p-' + panel.id, title: titleIn(panel, scope), what: scopeWord(panel) }
   const listView = () => ({ ...viewIn(view.metric, paramsOf(panel, view)), where: view.where })
   return (
-    <div
-      class={`board-cell ${size}`}
-      data-panel={panel.id}
-      style={`--columns: ${panel.width}; --rows: ${panel.height}`}
-    >
-      <div class="board-content" inert={isArranging}>
+      <div class="board-content" inert={inert}>
         <Boundary>
           {showsFigure(panel) || panel.show === 'funnel' ? (
             <Figure {...{ panel, name, frame, scope }} />
-          ) : panel.show === 'report' ? (
+          ) : panel.show === 'text' ? (<Text panel={panel} />) : panel.show === 'report' ? (
             <reports.Table {...{ panel, view, catalogue, frame }} />
           ) : (
             <List {...{ panel, catalogue, frame }} view={listView()} />
           )}
         </Boundary>
       </div>
-      {isArranging && <Handles {...{ panel, board, title }} />}
-    </div>
   )
 }

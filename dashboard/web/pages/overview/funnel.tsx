@@ -5,6 +5,8 @@ import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
 import { Asked, Panel, State, points } from '../../parts.js'
 import { isAboutImport, shop } from '../../shop.js'
+import { useHas } from '../../ui/has.js'
+import type { Need } from '../../ui/has.js'
 import { chartPath, loadFigures, useLoaded } from '../../ui/metric/load.js'
 import type { Catalogue, Get } from '../../ui/metric/load.js'
 import { useOrdersLink } from '../../ui/metric/orders.js'
@@ -22,6 +24,7 @@ const STAGES = [
   ['dispatched', 'Shipped', 'time_to_ship'],
   ['delivered', 'Delivered', 'time_to_complete'],
 ]
+const NEEDS: Record<string, Need> = { paid: 'payments', dispatched: 'dispatches', delivered: 'deliveries' }
 
 type ByStage = Record<string, number | null | undefined>
 
@@ -29,11 +32,11 @@ type ByStage = Record<string, number | null | undefined>
  * Compares the stages of two periods. `young` has the share of orders that may still reach each stage. A fall that they
  * explain isn't shown, because the earlier orders have had more time.
  */
-export function stepsOf(now: ByStage, before: ByStage, young: ByStage) {
+export function stepsOf(now: ByStage, before: ByStage, young: ByStage, stages = STAGES) {
   const ratio = (of: ByStage, over: string, under?: string) => (under && of[under] ? (of[over] ?? 0) / of[under] : null)
-  return STAGES.map(([stage, word], i) => {
+  return stages.map(([stage, word], i) => {
     const [share, shareBefore] = [now, before].map(of => ratio(of, stage, 'created'))
-    const [step, stepBefore] = [now, before].map(of => ratio(of, stage, STAGES[i - 1]?.[0]))
+    const [step, stepBefore] = [now, before].map(of => ratio(of, stage, stages[i - 1]?.[0]))
     const isComparable = (a: number | null, b: number | null) =>
       a != null && b != null && !(a < b && b - a <= (young[stage] ?? 0))
     return {
@@ -70,13 +73,17 @@ async function load(get: Get, view: View, period: Period, catalogue: Catalogue) 
   const [now, before] = (['value', 'base'] as const).map(of =>
     Object.fromEntries(stages.figures.map(figure => [figure.labels.stage, figure[of]])),
   )
-  return { steps: stepsOf(now, before, young), warnings: stages.warnings.filter(w => !isAboutImport(w)) }
+  return { now, before, young, warnings: stages.warnings.filter(w => !isAboutImport(w)) }
 }
 
 export function Funnel({ frame, view, catalogue, note }: FigureProps) {
   const loaded = useLoaded(view, catalogue, (get, view, period) => load(get, view, period, catalogue))
   const ordersOf = useOrdersLink(view)
-  const { steps = [], warnings = [], period } = loaded.data ?? {}
+  const { received, has } = useHas()
+  const { now = {}, before = {}, young = {}, warnings = [], period } = loaded.data ?? {}
+  // A stage that the shop never reports would look as if every order got stuck before it.
+  const isSent = ([stage]: string[]) => now[stage] || !NEEDS[stage] || !received.data || has(NEEDS[stage])
+  const steps = stepsOf(now, before, young, STAGES.filter(isSent))
   const percent = { r: true, write: (share: number) => f.percentText(share) }
   const table = () => ({
     name: 'funnel',

@@ -1,16 +1,18 @@
 // What arranges one panel: by dragging, by arrow keys, or by plain buttons.
-import { useLayoutEffect, useState } from 'preact/hooks'
+import { useLayoutEffect } from 'preact/hooks'
 import type * as api from 'weir/api'
 import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
-import { PanelDialog } from '../../ui/metric/addtoboard.js'
+import { Menu } from '../../ui/menu.js'
 import { changeAndTell, insert, move, remove, update } from '../../ui/metric/boards.js'
 
 const ARROWS: Record<string, number[]> = { ArrowLeft: [-1, 0], ArrowRight: [1, 0], ArrowUp: [0, -1], ArrowDown: [0, 1] }
 /** A drag this close to the window's top or bottom scrolls the page. */
 const EDGE = 90
+/** The pixels of a row and its gap; see overview.css. */
+const ROW = 78
 
-const clamp = (size: number) => Math.min(12, Math.max(2, Math.round(size)))
+const clamp = (size: number, min: number) => Math.min(12, Math.max(min, Math.round(size)))
 const cellOf = (e: Event) => (e.currentTarget as HTMLElement).closest<HTMLElement>('.board-cell')!
 
 /** Follows a drag until it ends. `onEnd` is told whether it was completed, rather than cancelled. */
@@ -48,8 +50,16 @@ function drag(
 /** The button that moved a panel. It loses the focus when its cell moves in the document. */
 let mover: HTMLElement | null = null
 
-export function Handles({ panel, board, title }: { panel: api.BoardPanel; board: api.Board; title: string }) {
-  const [isEditing, setEditing] = useState(false)
+interface Props {
+  panel: api.BoardPanel
+  board: api.Board
+  title: string
+  onChange: (panel: api.BoardPanel) => void
+  /** Shows a size while it is being dragged. */
+  onResize: (panel: api.BoardPanel | null) => void
+}
+
+export function Handles({ panel, board, title, onChange, onResize }: Props) {
   const ids = board.panels.map(p => p.id)
   const index = ids.indexOf(panel.id)
   const others = ids.filter(id => id !== panel.id)
@@ -60,14 +70,14 @@ export function Handles({ panel, board, title }: { panel: api.BoardPanel; board:
     })
   }, [index])
 
-  function moveTo(place: number, e?: Event) {
+  function moveTo(place: number, keepsFocus = false) {
     if (place === index || place < 0 || place >= ids.length) return
-    mover = (e?.currentTarget as HTMLElement) ?? null
+    mover = keepsFocus ? (document.activeElement as HTMLElement) : null
     const said = `Moved “${title}” to place ${place + 1} of ${ids.length}`
     changeAndTell(board.id, move(panel.id, others[place]), said, move(panel.id, others[index]))
   }
-  function resize(columns: number, rows: number) {
-    const next = { ...panel, width: clamp(columns), height: clamp(rows) }
+  const grown = (columns: number, rows: number) => ({ ...panel, width: clamp(panel.width + columns, 2), height: clamp(panel.height + rows, panel.show === 'text' ? 1 : 2) })
+  function resize(next: api.BoardPanel) {
     if (next.width === panel.width && next.height === panel.height) return
     const said = `“${title}” is now ${next.width} of 12 columns wide and ${next.height} rows high`
     changeAndTell(board.id, update(panel, next), said, update(next, panel))
@@ -76,10 +86,10 @@ export function Handles({ panel, board, title }: { panel: api.BoardPanel; board:
     document.getElementById('add-panel')?.focus({ preventScroll: true })
     changeAndTell(board.id, remove(panel.id), `Removed “${title}”`, insert(panel, others[index]))
   }
-  const onArrow = (act: (dx: number, dy: number, e: Event) => void) => (e: KeyboardEvent) => {
+  const onArrow = (act: (dx: number, dy: number) => void) => (e: KeyboardEvent) => {
     if (!ARROWS[e.key]) return
     e.preventDefault()
-    act(ARROWS[e.key][0], ARROWS[e.key][1], e)
+    act(ARROWS[e.key][0], ARROWS[e.key][1])
   }
 
   // The other panels stay where they are until the drop, or they would move away from under the pointer.
@@ -105,18 +115,13 @@ export function Handles({ panel, board, title }: { panel: api.BoardPanel; board:
     })
   }
   function dragToSize(start: PointerEvent) {
-    const cell = cellOf(start)
-    const { columnGap, rowGap } = getComputedStyle(cell.parentElement!)
     // Small screens have widths of their own.
-    const column = innerWidth < 1100 ? Infinity : (cell.offsetWidth + parseFloat(columnGap)) / panel.width
-    const row = (cell.offsetHeight + parseFloat(rowGap)) / panel.height
-    let size = [panel.width, panel.height]
-    const preview = ([width, height]: number[]) => (cell.style.cssText = `--columns: ${width}; --rows: ${height}`)
-    const onMove = (dx: number, dy: number) =>
-      preview((size = [clamp(panel.width + dx / column), clamp(panel.height + dy / row)]))
+    const column = innerWidth < 1100 ? Infinity : cellOf(start).parentElement!.clientWidth / 12
+    let next = panel
+    const onMove = (dx: number, dy: number) => onResize((next = grown(dx / column, dy / ROW)))
     drag(start, onMove, isDone => {
-      preview([panel.width, panel.height])
-      if (isDone) resize(size[0], size[1])
+      onResize(null)
+      if (isDone) resize(next)
     })
   }
 
@@ -132,20 +137,21 @@ export function Handles({ panel, board, title }: { panel: api.BoardPanel; board:
           class: 'btn ghost s sq board-grip',
           'aria-describedby': 'board-help',
           onPointerDown: dragToMove,
-          onKeyDown: onArrow((dx, dy, e) => moveTo(index + dx + dy, e)),
+          onKeyDown: onArrow((dx, dy) => moveTo(index + dx + dy, true)),
         })}
-        {button('left', 'Move earlier', { onClick: (e: Event) => moveTo(index - 1, e) })}
-        {button('right', 'Move later', { onClick: (e: Event) => moveTo(index + 1, e) })}
-        {button('draft', 'Change', { 'aria-haspopup': 'dialog', onClick: () => setEditing(true) })}
-        {button('x', 'Remove', { onClick: erase })}
+        <button class="btn ghost s" aria-label={'Change: ' + title} aria-haspopup="dialog" onClick={() => onChange(panel)}>Change</button>
+        <Menu name={'More: ' + title} items={[
+          index > 0 && { label: 'Move earlier', icon: 'left', onClick: () => moveTo(index - 1, true) },
+          index < others.length && { label: 'Move later', icon: 'right', onClick: () => moveTo(index + 1, true) },
+          { label: 'Remove', icon: 'x', onClick: erase },
+        ]} />
       </div>
       {button('corner', 'Resize', {
         class: 'btn ghost s sq board-corner',
         'aria-describedby': 'board-help',
         onPointerDown: dragToSize,
-        onKeyDown: onArrow((dx, dy) => resize(panel.width + dx, panel.height + dy)),
+        onKeyDown: onArrow((dx, dy) => resize(grown(dx, dy))),
       })}
-      {isEditing && <PanelDialog pin={panel} board={board.id} onClose={() => setEditing(false)} />}
     </>
   )
 }

@@ -1,27 +1,30 @@
-// The dialog that creates, renames and deletes a board.
+// The dialog that creates, copies, renames and deletes a board.
 import { useState } from 'preact/hooks'
 import type * as api from 'weir/api'
 import { h } from '../../html.js'
+import { tell } from '../../notice.js'
 import { Dialog } from '../../parts.js'
-import { OVERVIEW, change, changeAndTell, editing, idOf, merged, newSuffix } from '../../ui/metric/boards.js'
+import { OVERVIEW, change, editing, idOf, merged, newSuffix, setSchedule, tellRefusal } from '../../ui/metric/boards.js'
 import type { Edit } from '../../ui/metric/boards.js'
 import { Form } from '../../ui/metric/form.js'
 
 interface Props {
   /** Without it, the dialog creates one. */
   board?: api.Board
+  /** The board whose panels a new one starts with. */
+  original?: api.Board
   open: (id: string) => void
   onClose: () => void
 }
 
-export function BoardDialog({ board, open, onClose }: Props) {
+export function BoardDialog({ board, original, open, onClose }: Props) {
   const [seen] = useState({ title: board?.title ?? '' })
-  const [title, setTitle] = useState(seen.title)
+  const [title, setTitle] = useState(original ? `Copy of ${original.title}`.slice(0, 80) : seen.title)
   const [suffix] = useState(newSuffix) // so that a retry can't create a second board
   async function save() {
     const id = board?.id ?? idOf(title, suffix)
     const rename = editing(now => merged({ title: now.title }, seen, { title }))
-    if (!(await change(id, board ? rename : () => ({ title, panels: [] })))) return
+    await change(id, board ? rename : () => ({ title, panels: original?.panels ?? [] }))
     onClose()
     if (!board) open(id)
   }
@@ -38,7 +41,11 @@ export function BoardDialog({ board, open, onClose }: Props) {
     }
     onClose()
     open(OVERVIEW)
-    changeAndTell(id, erase, `${id === OVERVIEW ? 'Reset' : 'Deleted'} “${title}”`, restore)
+    const undo = () =>
+      change(id, restore)
+        .then(() => deleted!.schedule && setSchedule(id, deleted!.schedule))
+        .then(() => tell('Undone'), tellRefusal)
+    change(id, erase).then(() => tell(`${id === OVERVIEW ? 'Reset' : 'Deleted'} “${title}”`, { undo }), tellRefusal)
   }
   const removal = board && (
     <button type="button" class="btn" onClick={() => remove(board)}>
@@ -46,7 +53,7 @@ export function BoardDialog({ board, open, onClose }: Props) {
     </button>
   )
   return (
-    <Dialog title={board ? 'Rename or delete' : 'New board'} onClose={onClose}>
+    <Dialog title={board ? 'Rename or delete' : original ? 'Make a copy' : 'New board'} onClose={onClose}>
       <Form verb={board ? 'Rename' : 'Create board'} onSave={save} beside={removal}>
         <label>
           Name

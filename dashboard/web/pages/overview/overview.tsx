@@ -1,12 +1,12 @@
 // The boards. Overview is the first of them, and any can be the wall screen.
 import { useEffect, useLayoutEffect, useState } from 'preact/hooks'
+import type * as api from 'weir/api'
 import { useAsk } from '../../api.js'
-import { at } from '../../base.js'
 import * as f from '../../format.js'
-import { Fragment, h } from '../../html.js'
+import { h } from '../../html.js'
 import { Icon } from '../../icons.js'
 import { tell, undoLast, useKeys } from '../../notice.js'
-import { Asked, State, copy } from '../../parts.js'
+import { Asked, State } from '../../parts.js'
 import { go, route } from '../../router.js'
 import { plural, ruleChange } from '../../say.js'
 import { hasRole } from '../../session.js'
@@ -19,16 +19,20 @@ import { PanelDialog } from '../../ui/metric/addtoboard.js'
 import { OVERVIEW, pathOf, useBoards } from '../../ui/metric/boards.js'
 import { spanWord } from '../../ui/metric/words.js'
 import { Controls, addressWith, change } from '../../ui/metric/controls.js'
-import { iso, pageParams, useCatalogue, watermarkOf } from '../../ui/metric/load.js'
+import { pageParams, useCatalogue, watermarkOf } from '../../ui/metric/load.js'
 import { periodOf } from '../../ui/metric/period.js'
 import { boardFigure } from '../../ui/metric/pin.js'
 import { comparisonWord, filterWord, viewIn, whereParam } from '../../ui/metric/view.js'
 import type { Filter } from '../../ui/metric/view.js'
 import { NoOrders, hasOrders } from '../../ui/noorders.js'
-import { Staleness, Wall, WallButton, isWall } from '../../ui/wall.js'
-import { Cell } from './cell.js'
+import { START_PAGE, startPage } from '../../ui/places.js'
+import { Staleness, Wall, isWall } from '../../ui/wall.js'
+import { Content } from './cell.js'
 import type { Reports } from './cell.js'
+import { Grid } from './grid.js'
 
+const MailDialog = lazy(() => import('./mail.js').then(m => m.MailDialog))
+const Menus = lazy(() => import('./menus.js').then(m => m.Menus))
 const BoardDialog = lazy(() => import('./manage.js').then(m => m.BoardDialog))
 
 /** Returns the changes of the rules as marks. Revision 0 is the starting point, not a change. */
@@ -55,7 +59,9 @@ export function Boards({ id, reports }: { id?: string; reports: Reports }) {
   const { asked, boards } = useBoards()
   const marks = useRuleChanges()
   const [wantsToArrange, setArranging] = useState(false)
-  const [dialog, setDialog] = useState<'' | 'panel' | 'new' | 'rename'>('')
+  const [dialog, setDialog] = useState<'' | 'panel' | 'new' | 'copy' | 'rename' | 'mail'>('')
+  // The page keeps this dialog, so that it outlasts its panel.
+  const [changing, setChanging] = useState<api.BoardPanel>()
   const close = () => setDialog('')
   const board = boards.find(b => b.id === (id || OVERVIEW))
   const title = board?.title ?? 'Overview'
@@ -64,6 +70,12 @@ export function Boards({ id, reports }: { id?: string; reports: Reports }) {
     document.title = title + ' · weir'
     if (location.hash) document.querySelector(`[data-panel="${CSS.escape(location.hash.slice(3))}"]`)?.scrollIntoView()
   }, [title, board?.id])
+  const isMissing = !!asked.data && !board
+  useEffect(() => {
+    if (!isMissing || startPage() !== pathOf(id!)) return
+    localStorage.removeItem(START_PAGE)
+    tell('weir opens on Home again, because this board is gone.')
+  }, [isMissing])
   // Earlier versions had the currency in a parameter of its own.
   const currency = route.value.params.get('currency')
   useLayoutEffect(() => {
@@ -76,6 +88,8 @@ export function Boards({ id, reports }: { id?: string; reports: Reports }) {
   const period = view && periodOf(view, watermarkOf(catalogue, view))
   const when =
     period && `${spanWord(period)} ${period.step.tz === 'UTC' && f.zone() !== 'UTC' ? 'in UTC days' : f.zoneWord()}`
+  const scope = view && { view, catalogue, marks, reports }
+  const preview = (panel: api.BoardPanel) => scope && <Content panel={panel} scope={scope} inert />
   const mayEdit = hasRole('analyst') && isFilled && !isWall() && !!board
   const isArranging = mayEdit && wantsToArrange
   const add = mayEdit && (
@@ -104,48 +118,47 @@ export function Boards({ id, reports }: { id?: string; reports: Reports }) {
       ) : !board.panels.length ? (
         <Nothing title="This board is empty">Choose Add panel, or Add to board beside any figure or list.</Nothing>
       ) : (
-        view && (
-          <div class={isArranging ? 'board arranging' : 'board'} key={board.id}>
-            {board.panels.map(panel => (
-              <Cell key={panel.id} {...{ panel, board, isArranging }} scope={{ view, catalogue, marks, reports }} />
-            ))}
-          </div>
-        )
+scope && <Grid key={board.id} {...{ board, scope, isArranging }} onChange={setChanging} />
       )}
     </Asked>
   )
   const unchecked = period && <Unchecked from={f.startOfDay(period.from)} to={f.startOfDay(period.to - 1, 1)} />
 
+  const against = view && view.compare !== 'none' && 'vs ' + comparisonWord(view).toLowerCase()
+  const summary = [when, ...(view?.where.map(filterWord) ?? []), against].filter(Boolean).join(' · ')
+
   if (isWall()) {
-    const against = view && view.compare !== 'none' && 'compared with: ' + comparisonWord(view).toLowerCase()
     return (
       <Wall title={title}>
         <h1 class="sr">{title}</h1>
         <p class="board-scope muted">
           <Trouble />
-          {[when, ...(view?.where.map(filterWord) ?? []), against].filter(Boolean).join(' · ')}
+          {summary}
         </p>
         {unchecked}
         {content}
       </Wall>
     )
   }
-  async function copyLink() {
-    // A calendar period keeps its name, so that it is still compared with the same part of the one before.
-    const times = {
-      ...(!period!.months && !period!.days && { range: '' }),
-      from: iso(period!.from),
-      to: iso(period!.to),
-    }
-    const link = location.origin + at(addressWith(times))
-    if (await copy(link)) tell('Link copied')
-    else prompt('Couldn’t use the clipboard. Copy it from here:', link)
-  }
   return (
-    <main class="main" id="main" tabIndex={-1}>
+    <main class="main boards" id="main" tabIndex={-1}>
+      <nav class="board-tabs" aria-label="Boards">
+        {boards.map(b => (
+          <a key={b.id} class="ell" href={addressWith({ table: '' }, pathOf(b.id))} aria-current={b === board ? 'page' : undefined}>
+            <bdi>{b.title}</bdi>
+          </a>
+        ))}
+        {mayEdit && (
+          <button class="btn s ghost" aria-haspopup="dialog" onClick={() => setDialog('new')}>
+            <Icon name="plus" size="12" />
+            New board
+          </button>
+        )}
+      </nav>
       <div class="head wrap">
         <h1 class="ell">{title}</h1>
         <p>{when}</p>
+<div class="board-printed muted">{summary}</div>
         {view?.from && (
           <button class="btn s" onClick={() => change({ from: '', to: '', step: '' })}>
             <Icon name="zoom" size="12" />
@@ -153,20 +166,7 @@ export function Boards({ id, reports }: { id?: string; reports: Reports }) {
           </button>
         )}
         <span class="sp" />
-        {period && !isArranging && (
-          <>
-            <WallButton />
-            <button class="btn s ghost hide-s" onClick={copyLink}>
-              <Icon name="link" size="12" />
-              Copy link
-            </button>
-          </>
-        )}
-        {isArranging && (
-          <button class="btn s" aria-haspopup="dialog" onClick={() => setDialog('rename')}>
-            Rename or delete
-          </button>
-        )}
+{board && isFilled && <Menus {...{ board, period, mayEdit }} open={setDialog} />}
         {mayEdit && (
           <button class="btn s" key="arrange" onClick={() => setArranging(!isArranging)}>
             <Icon name={isArranging ? 'check' : 'draft'} size="12" />
@@ -175,43 +175,24 @@ export function Boards({ id, reports }: { id?: string; reports: Reports }) {
         )}
         {add}
       </div>
-      <div class="board-bar">
-        {view && board && <Controls view={view} period={period} catalogue={catalogue} />}
-        {(boards.length > 1 || mayEdit) && (
-          <nav class="chips wrap" aria-label="Boards">
-            {boards.map(b => (
-              <a
-                key={b.id}
-                class={b === board ? 'chip on' : 'chip'}
-                href={addressWith({ table: '' }, pathOf(b.id))}
-                aria-current={b === board ? 'page' : undefined}
-              >
-                <bdi class="ell">{b.title}</bdi>
-              </a>
-            ))}
-            {mayEdit && (
-              <button class="chip add" aria-haspopup="dialog" onClick={() => setDialog('new')}>
-                <Icon name="plus" size="12" />
-                New board
-              </button>
-            )}
-          </nav>
-        )}
-      </div>
+{view && board && <Controls view={view} period={period} catalogue={catalogue} />}
       {isArranging && (
         <p class="board-help muted sm" id="board-help">
-          Drag a panel by its handle to move it, or by its corner to size it. The arrow keys work on both. Changes are
+          Drag a panel by its handle to move it, or by its corner to size it. The arrow keys work on both. Panels grow to fill their row. Changes are
           saved at once, for everyone.
         </p>
       )}
       <Staleness />
       {unchecked}
       {content}
-      {dialog === 'panel' && board && <PanelDialog board={board.id} tables={reports.pins} onClose={close} />}
-      {(dialog === 'new' || dialog === 'rename') && (
+      {dialog === 'panel' && board && <PanelDialog board={board.id} tables={reports.pins} preview={preview} onClose={close} />}
+{changing && <PanelDialog pin={changing} board={id || OVERVIEW} preview={preview} onClose={() => setChanging(undefined)} />}
+{dialog === 'mail' && board && <MailDialog board={board} onClose={close} />}
+      {/new|copy|rename/.test(dialog) && (
         <BoardDialog
           board={dialog === 'rename' ? board : undefined}
-          open={id => go(addressWith({ table: '' }, pathOf(id)), false)}
+original={dialog === 'copy' ? board : undefined}
+open={id => go(addressWith({ table: '' }, pathOf(id)), false)}
           onClose={close}
         />
       )}

@@ -1,5 +1,5 @@
 // What a board passes to each kind of panel.
-import type { ComponentChildren } from 'preact'
+import type { MenuItem } from '../../ui/menu.js'
 import type { Catalogue } from '../../ui/metric/load.js'
 import type { View } from '../../ui/metric/view.js'
 
@@ -8,7 +8,7 @@ export interface Frame {
   id: string
   title: string
   what: string
-  controls?: ComponentChildren
+  menu?: MenuItem[]
 }
 
 export interface FigureProps {

@@ -4,16 +4,16 @@ import { h } from '../../html.js'
 import { Asked, Panel, State, useStill } from '../../parts.js'
 import { coverageNote, isAboutImport } from '../../shop.js'
 import { addFilter, dropFilter, hasFilter } from '../../store.js'
-import { isAboutUnpaid, titleOf } from '../../ui/figures.js'
+import { titleOfRow } from '../../ui/metric/axes.js'
 import { Change } from '../../ui/metric/change.js'
 import { eventsWord } from '../../ui/metric/words.js'
 import { loadFigures, useLoaded } from '../../ui/metric/load.js'
 import { useOrdersLink } from '../../ui/metric/orders.js'
 import { rank } from '../../ui/metric/ranking.js'
 import type { Row } from '../../ui/metric/ranking.js'
-import { comparisonWord, formatOf, hasNormal, inFile, isAverage } from '../../ui/metric/view.js'
+import { fileOf } from '../../ui/metric/splitfile.js'
+import { formatOf, hasNormal, isAverage } from '../../ui/metric/view.js'
 import type { Filter } from '../../ui/metric/view.js'
-import { nameOf } from '../../ui/names.js'
 import { Behind, Warnings } from '../../ui/notes.js'
 import { Bar } from '../../ui/sortable.js'
 import type { FigureProps } from './props.js'
@@ -35,25 +35,12 @@ export function Rows({ frame, view: asked, catalogue, note }: FigureProps) {
   const slice = (r: Row) => by.map((field): Filter => [field, r.labels[field]])
   const keyOf = (r: Row) => JSON.stringify(slice(r))
   const wordOf = (r: Row) =>
-    by.map(field => (field === 'product_id' && r.name) || nameOf(field, r.labels[field])).join(' · ')
+titleOfRow(view, r)
   const scope = JSON.stringify([metric.name, by, view.where, view.range, view.from])
   const [box, rows] = useStill(all, keyOf, MAX_SHOWN, scope) as [RefObject<HTMLUListElement>, Row[]]
-  const warnings = data?.warnings.filter(w => !isAboutImport(w) && !isAboutUnpaid(w)) ?? []
+  const warnings = data?.warnings.filter(w => !isAboutImport(w)) ?? []
   const coverage = coverageNote(data?.answer, eventsWord(metric.name))
-  const table = () => ({
-    name: [metric.name, 'by', ...by].join('-'),
-    warnings: data!.warnings,
-    head: [
-      ...by.map(titleOf),
-      ...(metric.unit === 'money' ? ['Currency'] : []),
-      ...[titleOf(metric.name), comparisonWord(view)].map(word => ({ word, r: true })),
-    ],
-    rows: all.map(r => [
-      ...by.map(field => r.labels[field]),
-      ...(metric.unit === 'money' ? [r.currency] : []),
-      ...[r.value, r.base].map(value => inFile(view, r.exponent, value)),
-    ]),
-  })
+  const table = () => fileOf(view, all, data!.warnings)
   return (
     <Panel {...frame} strip={<Warnings of={[note, coverage, ...warnings]} />} of={[{ ready: !!data }]} table={table}>
       <Asked of={loaded}>

@@ -4,14 +4,14 @@ import { Icon } from '../../icons.js'
 import { AsOf, Asked, Panel, Spark, sentenceOf } from '../../parts.js'
 import { prose } from '../../say.js'
 import { coverageNote, isAboutImport } from '../../shop.js'
-import { NONE_KNOWN, isAboutUnpaid } from '../../ui/figures.js'
-import { Change } from '../../ui/metric/change.js'
+import { NONE_KNOWN, } from '../../ui/figures.js'
+import { Versus } from '../../ui/metric/change.js'
 import { caveatsOf, eventsWord } from '../../ui/metric/words.js'
 import { loadChart, loadFigures, useLoaded } from '../../ui/metric/load.js'
 import { useOrdersLink } from '../../ui/metric/orders.js'
 import { judge } from '../../ui/metric/ranking.js'
 import { formatOf, isAdditive } from '../../ui/metric/view.js'
-import { Behind } from '../../ui/notes.js'
+import { Behind, unsaid } from '../../ui/notes.js'
 import type { FigureProps } from './props.js'
 
 const MAX_POINTS = 48
@@ -51,8 +51,8 @@ export function Tile({ frame, view: asked, catalogue, note, href }: FigureProps 
   const row = data && judge(view, data.figures[0])
   const format = row && formatOf(view.metric, row)
   const text = !row ? '' : row.isUnpaid ? NONE_KNOWN : format!(row.value)
-  // The page warns of imports, and the chart of sales names the unpaid orders.
-  const caveats = (data ? caveatsOf(view, data) : []).map(String).filter(c => !isAboutImport(c) && !isAboutUnpaid(c))
+  // The page warns of imports.
+  const caveats = unsaid(data ? caveatsOf(view, data) : []).filter(c => !isAboutImport(c))
   const warning = prose(caveats.map(sentenceOf).join(' '))
   // What the figure leaves out matters more than its trend, so it takes the line's place.
   const gaps = [error && 'Couldn’t refresh.', note, coverageNote(data?.answer, eventsWord(view.metric.name))]
@@ -76,14 +76,7 @@ export function Tile({ frame, view: asked, catalogue, note, href }: FigureProps 
         {row ? <Behind href={row.count > 0 && ordersOf(data.period, view.where)}>{text}</Behind> : <div class="sk w" />}
       </div>
       <div class="d sm ell">
-        {row && <Change view={view} row={row} />}
-        {row && view.compare !== 'none' && (
-          <span class="muted">
-            {row.base == null
-              ? 'no comparison'
-              : ` ${row.normal ? 'normally' : 'from'} ${data.earlier?.rough ? 'about ' : ''}${format!(row.base)}`}
-          </span>
-        )}
+{row && <Versus view={view} row={row} />}
       </div>
       {gaps ? (
         <div class="board-gaps sm warn" title={gaps}>

@@ -1,10 +1,11 @@
 // Lists who is notified of what, and tests each receiver.
-import { useState } from 'preact/hooks'
+import { useEffect, useState } from 'preact/hooks'
 import type * as api from 'weir/api'
 import { h } from '../../html.js'
 import { Icon } from '../../icons.js'
 import { tell } from '../../notice.js'
 import { Asked, Dialog, Panel, Pill, State, sentenceOf } from '../../parts.js'
+import { route, set } from '../../router.js'
 import { catalogue } from '../../store.js'
 import { Locked, Problem, ReadOnly } from '../../ui/settings/fields.js'
 import { type Settings, useAction, useSettings } from '../../ui/settings/settings.js'
@@ -14,6 +15,15 @@ export function Notifications() {
   const settings = useSettings()
   const [editing, edit] = useState<Partial<api.ReceiverSettings> | null>(null)
   const receivers = settings.now?.receivers ?? []
+  // A board's dialog leads here. A mail server that is already known needn't be entered again.
+  const isForBoards = route.value.params.get('add') === 'boards' && !!settings.now && !settings.now.read_only
+  useEffect(() => {
+    if (!isForBoards) return
+    const known = receivers.find(r => r.format === 'email' && !r.locked)
+    if (known && !receivers.some(r => r.events?.includes('boards'))) edit({ ...known, events: [...known.events!, 'boards'] })
+    else edit({ format: 'email', address: known?.address, from: known?.from, events: ['boards'] })
+    set({ add: '' })
+  }, [isForBoards])
   const add = settings.now && !settings.now.read_only && (
     <div class="row wrap">
       {Object.entries(FORMATS).map(([format, word]) => (

@@ -14,6 +14,7 @@ export const EVENTS: Record<string, [name: string, when: string]> = {
   cases: ['Cases', 'one message for each fraudster or ring'],
   daily_digest: ['Daily digest', 'yesterday’s sales, incidents and fraud, at 07:00; the first comes sooner'],
   weekly_digest: ['Weekly digest', 'the same for last week, on Monday'],
+  boards: ['Boards', 'those that your team chooses to send here'],
 }
 const SECURITY = {
   smtp: 'STARTTLS (usually port 587)',
@@ -92,7 +93,7 @@ export function ReceiverDialog({ of, settings, onClose }: { of: Draft; settings:
         {format === 'email' ? <Email of={of} hasSecret={!!saved?.has_secret} /> : <Hook format={format} of={saved} />}
         <fieldset>
           <legend>What to send</legend>
-          {Object.entries(EVENTS).map(([event, [word, when]]) => (
+          {Object.entries(EVENTS).filter(([event]) => event !== 'boards' || format === 'email').map(([event, [word, when]]) => (
             <label class="radio">
               <input
                 type="checkbox"

@@ -4,7 +4,7 @@ import { signal } from '@preact/signals'
 import type * as api from 'weir/api'
 import { ask, query, useLive } from '../../api.js'
 import type { Followed } from '../../follow.js'
-import { tell, who } from '../../notice.js'
+import { signature, tell } from '../../notice.js'
 import { sentenceOf } from '../../parts.js'
 
 export const OVERVIEW = 'overview'
@@ -37,13 +37,13 @@ export function useBoards() {
   return { asked, boards: saved.map(withPending) }
 }
 
-async function save(id: string, edit: Edit, author: string) {
+async function save(id: string, edit: Edit) {
   for (let attempt = 1; ; attempt++) {
     const { boards }: api.BoardList = (await ask(PATH)).body
     const board = boards.find(b => b.id === id)
     const next = edit(board)
     try {
-      const { body } = await ask(`${PATH}/${id}?` + query({ author }), {
+      const { body } = await ask(`${PATH}/${id}?` + query({ author: signature() }), {
         method: next ? 'PUT' : 'DELETE',
         headers: { 'If-Match': `"${board?.version ?? 0}"` },
         body: next ? { title: next.title, panels: next.panels } : undefined,
@@ -56,29 +56,35 @@ async function save(id: string, edit: Edit, author: string) {
   }
 }
 
-/** Saves a change after the earlier ones. Returns false if the user gives no name, and throws if it is refused. */
+/** Saves a change after the earlier ones. It throws if it is refused. */
 export async function change(id: string, edit: Edit) {
-  const author = await who()
-  if (!author) return false
   const mine = { id, edit }
   pending.value = [...pending.value, mine]
   const saved = queue
-    .then(() => save(id, edit, author))
+    .then(() => save(id, edit))
     .finally(() => (pending.value = pending.value.filter(one => one !== mine)))
   queue = saved.catch(() => {})
   await saved
-  return true
+}
+
+/** Sets when a board is mailed. Without a schedule, it stops that. */
+export async function setSchedule(id: string, schedule?: api.BoardMail) {
+  const path = `${PATH}/${id}/schedule?` + query({ author: signature() })
+  const { body } = await ask(path, { method: schedule ? 'PUT' : 'DELETE', body: schedule })
+  followed?.show(body)
 }
 
 /** Explains why the server refused a change. */
 export const reasonOf = (error: Error & { problem?: Partial<api.Refusal> }): string =>
   sentenceOf(error.problem?.errors?.[0]?.message?.replace(/^doesn't match.*/, '') || error.message)
 
+export const tellRefusal = (error: Error) => tell(reasonOf(error), { bad: true })
+
 /** Saves a change, and says how that went. */
 export const changeAndTell = (id: string, edit: Edit, text: string, undo?: Edit): Promise<void> =>
   change(id, edit).then(
-    isSaved => void (isSaved && tell(text, { undo: undo && (() => changeAndTell(id, undo, 'Undone')) })),
-    error => tell(reasonOf(error), { bad: true }),
+    () => tell(text, { undo: undo && (() => changeAndTell(id, undo, 'Undone')) }),
+    tellRefusal,
   )
 
 /** Returns an edit of a board that must still exist. */

@@ -7,10 +7,9 @@ import { Icon } from '../../icons.js'
 import { RANGES } from '../../model.js'
 import { tell } from '../../notice.js'
 import { Dialog } from '../../parts.js'
-import { facts, figureOf } from '../../range.js'
-import { SALES, isOffered, shown, titleOf } from '../figures.js'
+import { facts } from '../../range.js'
+import { plural } from '../../say.js'
 import { lazy } from '../lazy.js'
-import { TOPICS, topicOf } from '../topics.js'
 import {
   OVERVIEW,
   change,
@@ -23,10 +22,11 @@ import {
   update,
   useBoards,
 } from './boards.js'
+import { DRAWINGS, drawingsOf } from './drawings.js'
 import { FieldOptions } from './fields.js'
 import { Form } from './form.js'
 import { useCatalogue } from './load.js'
-import type { Catalogue } from './load.js'
+import { PanelChoice, firstChoice } from './panelchoice.js'
 import { boardFigure, filtersOf, showsFigure, usualTitle } from './pin.js'
 import type { Pin } from './pin.js'
 import { fieldsOf, filterWord, viewIn, whereParam } from './view.js'
@@ -34,39 +34,13 @@ import type { Filter } from './view.js'
 
 const AddFilter = lazy(() => import('./addfilter.js').then(m => m.AddFilter))
 
-const SHOWS = { number: 'Number', chart: 'Chart', table: 'Table' }
+const SHOWS = { number: 'Number', chart: 'Chart', table: 'Split' }
 const SIZES = Array.from({ length: 11 }, (_, i) => i + 2)
 const WIDTHS: Record<number, string> = { 2: 'a sixth', 3: 'a quarter', 4: 'a third', 6: 'half', 12: 'full' }
 
-const LISTS: Pin[] = [
-  { show: 'orders', title: 'Newest orders' },
-  { show: 'orders', title: 'Largest orders', query: 'sort=-total' },
-  { show: 'orders', title: 'Orders not shipped', query: 'state=unshipped', range: 'all' },
-  { show: 'orders', title: 'Held orders', query: 'state=outstanding&risk_status=held', range: 'all' },
-  { show: 'cases', title: 'Open cases', query: 'status=open&sort=severity' },
-  { show: 'incidents', title: 'Incidents', query: 'status=all' },
-  { show: 'stuck' },
-  { show: 'funnel', title: 'Funnel' },
-]
-
-/** Returns what can be added on a board itself, by topic. Sales come first. */
-function choicesOf({ metrics }: Catalogue, tables: Pin[]): [topic: string, pins: Pin[]][] {
-  const names = metrics.map(m => m.name).filter(name => isOffered(name) && name !== 'funnel')
-  const rank = (name: string) => (name === shown(SALES) ? '' : titleOf(name))
-  names.sort((a, b) => rank(a).localeCompare(rank(b)))
-  const figures = (topic: string) =>
-    names
-      .filter(name => topicOf(name) === topic)
-      .map((metric): Pin => ({
-        show: 'chart',
-        metric,
-        ...(figureOf(metric)?.stock && { show: 'number', range: 'all' }),
-      }))
-  const [first, ...others] = TOPICS.map((topic): [string, Pin[]] => [topic, figures(topic)])
-  return [first, ['Lists', LISTS], ['Tables of the reports', facts.value?.last_order ? tables : []], ...others]
-}
-
-function usualSize({ show, by }: Pin) {
+function usualSize({ show, by, draw }: Pin) {
+  if (show === 'text') return { width: 12, height: 1 }
+  if (draw) return { width: by?.length === 2 ? 12 : 6, height: 5 }
   if (show === 'number') return { width: 2, height: 2 }
   return { width: show === 'table' || show === 'funnel' ? 4 : 6, height: show === 'chart' && by?.length ? 8 : 5 }
 }
@@ -95,15 +69,15 @@ interface Props {
   board?: string
   /** The reports' tables, for the user's choice. */
   tables?: Pin[]
+  /** Draws the panel as the board would. */
+  preview?: (panel: api.BoardPanel) => ComponentChildren
   onClose: () => void
 }
 
-export function PanelDialog({ pin, board, tables = [], onClose }: Props) {
+export function PanelDialog({ pin, board, tables = [], preview, onClose }: Props) {
   const catalogue = useCatalogue()
   const { boards } = useBoards()
-  const [choices] = useState(() => (pin ? [] : choicesOf(catalogue, tables)))
-  const offered = choices.flatMap(([, pins]) => pins)
-  const [chosen, choose] = useState(pin ?? offered[0])
+  const [chosen, choose] = useState(pin ?? firstChoice())
   const [draft, setDraft] = useState(chosen)
   const [target, setTarget] = useState(board ?? OVERVIEW)
   const [boardTitle, setBoardTitle] = useState('')
@@ -125,35 +99,43 @@ export function PanelDialog({ pin, board, tables = [], onClose }: Props) {
   const showAs = (show: Pin['show']) =>
     edit({
       show,
+      draw: undefined,
       by: show !== 'table' ? [] : by.length ? by : view?.by.slice(0, 1),
       ...(draft.id && usualSize({ show })),
     })
-  const split = (i: number, field: string) =>
-    edit({ by: [...new Set(i ? [by[0], field] : [field, field && by[1]])].filter(Boolean) })
+  const drawings = (by: string[]) => (metric && show === 'table' && by.length ? drawingsOf({ metric, by }) : [])
+  const drawn = (name?: string) => ({ draw: (name === 'list' ? undefined : name) as Pin['draw'] })
+  function split(i: number, field: string) {
+    const next = [...new Set(i ? [by[0], field] : [field, field && by[1]])].filter(Boolean)
+    edit({ by: next, ...drawn(drawings(next)[0]) })
+  }
+  // A panel that somebody has set up stays, with or without data.
+  const panel = { id, ...usualSize(draft), ...draft, title: draft.title?.trim(), optional: undefined }
+  const isRemoved = !!pin?.id && boards.find(b => b.id === target)?.panels.every(p => p.id !== pin.id)
 
   async function save() {
-    const panel = { id, ...usualSize(draft), ...draft, title: draft.title?.trim() }
     const title = panel.title || usualTitle(panel)
-    if (pin?.id) {
+    if (pin?.id && !isRemoved) {
       const seen = chosen as api.BoardPanel
-      if (!(await change(target, update(seen, panel)))) return
+      await change(target, update(seen, panel))
       tell(`Changed “${title}”`, { undo: () => changeAndTell(target, update(panel, seen), 'Undone') })
       return onClose()
     }
     const into = target || idOf(boardTitle, suffix)
-    if (!(await change(into, target ? insert(panel) : () => ({ title: boardTitle, panels: [panel] })))) return
+    await change(into, target ? insert(panel) : () => ({ title: boardTitle, panels: [panel] }))
     tell(`Added “${title}” to ${boards.find(b => b.id === target)?.title ?? boardTitle}`, {
-      undo: () => changeAndTell(into, remove(id), 'Undone'),
+      undo: () => changeAndTell(into, remove(panel.id), 'Undone'),
       href: board ? '' : `${pathOf(into)}#p-${id}`,
     })
     onClose()
-    if (board) setTimeout(() => document.querySelector(`[data-panel="${id}"]`)?.scrollIntoView({ block: 'nearest' }))
+    if (board) setTimeout(() => document.querySelector(`[data-panel="${panel.id}"]`)?.scrollIntoView({ block: 'nearest' }))
   }
 
   return (
     <>
       <Dialog title={pin?.id ? 'Change panel' : pin ? 'Add to board' : 'Add panel'} onClose={onClose}>
         <Form verb={pin?.id ? 'Save' : 'Add panel'} onSave={save}>
+          {isRemoved && (<p class="warn sm" role="alert">Somebody has removed this panel. Saving puts it back.</p>)}
           {!board && (
             <Choice label="Board" value={target} onPick={setTarget}>
               {boards.map(b => (
@@ -174,23 +156,11 @@ export function PanelDialog({ pin, board, tables = [], onClose }: Props) {
               />
             </label>
           )}
-          {!pin && (
-            <Choice
-              label="Figure or list"
-              value={offered.indexOf(chosen)}
-              onPick={i => [choose, setDraft].forEach(set => set(offered[Number(i)]))}
-            >
-              {choices.map(
-                ([topic, pins]) =>
-                  pins.length > 0 && (
-                    <optgroup label={topic}>
-                      {pins.map(one => (
-                        <option value={offered.indexOf(one)}>{one.title ?? usualTitle(one)}</option>
-                      ))}
-                    </optgroup>
-                  ),
-              )}
-            </Choice>
+          {!pin && (<PanelChoice {...{ catalogue, tables, chosen }} onChoose={one => [choose, setDraft].forEach(set => set(one))} />)}
+          {preview && (
+            <div class="board board-preview" key={[show, draft.metric, draft.query].join()}>
+              {(show !== 'table' || by.length > 0) && preview({ ...panel, id: 'preview' })}
+            </div>
           )}
           {showsFigure(draft) && metric && metric.kind !== 'top' && (
             <div class="seg board-shows" role="group" aria-label="Show as">
@@ -209,6 +179,11 @@ export function PanelDialog({ pin, board, tables = [], onClose }: Props) {
                   <FieldOptions metric={metric} split />
                 </Choice>
               ))}
+              {drawings(by).length > 1 && (
+                <Choice label="Draw as" value={draft.draw ?? 'list'} onPick={name => edit(drawn(name))}>
+                  {drawings(by).map(name => (<option value={name}>{DRAWINGS[name]}</option>))}
+                </Choice>
+              )}
             </div>
           )}
           {(where.length > 0 || metric) && (
@@ -233,7 +208,8 @@ export function PanelDialog({ pin, board, tables = [], onClose }: Props) {
               )}
             </div>
           )}
-          {!/cases|incidents|stuck|report/.test(show) && (
+<div class="board-pair">
+{!/cases|incidents|stuck|report|text/.test(show) && (
             <Choice label="Range" value={draft.range ?? ''} onPick={range => edit({ range: range || undefined })}>
               <option value="">The board’s range</option>
               {RANGES.map(r => (
@@ -247,11 +223,18 @@ export function PanelDialog({ pin, board, tables = [], onClose }: Props) {
               class="field"
               name="title"
               maxLength={80}
-              placeholder={usualTitle(draft)}
+              placeholder={show === 'text' ? '' : usualTitle(draft)}
               value={draft.title ?? ''}
               onInput={e => edit({ title: e.currentTarget.value })}
             />
           </label>
+</div>
+          {show === 'text' && (
+            <label>
+              Text
+              <textarea class="field" name="text" rows={4} maxLength={2000} placeholder="Everyone on the team sees this, so leave out customers’ details." value={draft.text ?? ''} onInput={e => edit({ text: e.currentTarget.value })} />
+            </label>
+          )}
           {draft.id && (
             <div class="board-pair">
               <Choice label="Width" value={draft.width!} onPick={n => edit({ width: Number(n) })}>
@@ -260,13 +243,12 @@ export function PanelDialog({ pin, board, tables = [], onClose }: Props) {
                 ))}
               </Choice>
               <Choice label="Height" value={draft.height!} onPick={n => edit({ height: Number(n) })}>
-                {SIZES.map(n => (
-                  <option value={n}>{n} rows</option>
+                {(show === 'text' ? [1, ...SIZES] : SIZES).map(n => (
+<option value={n}>{plural(n, 'row')}</option>
                 ))}
               </Choice>
             </div>
           )}
-          <p class="muted sm">Everyone on the team sees this panel, so keep personal data out of its title.</p>
         </Form>
       </Dialog>
       {isFiltering && view && <AddFilter view={view} onAdd={addFilter} onClose={() => setFiltering(false)} />}

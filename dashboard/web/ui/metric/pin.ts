@@ -2,7 +2,9 @@
 import type * as api from 'weir/api'
 import { facts, figureOf } from '../../range.js'
 import { metricOf } from '../../store.js'
-import { titleOf } from '../figures.js'
+import { shown, titleOf } from '../figures.js'
+import { isKnown } from '../has.js'
+import type { Has, Need } from '../has.js'
 import type { Catalogue } from './load.js'
 import { QUANTILES, fieldOf, filterWord, filtersIn, shownFilters } from './view.js'
 import type { Filter, Metric } from './view.js'
@@ -17,6 +19,7 @@ const LISTS: Record<string, string> = {
   incidents: 'Incidents',
   stuck: 'Stuck orders',
   report: 'Report',
+  text: 'Text',
 }
 
 export const showsFigure = ({ show }: Pin) => !LISTS[show]
@@ -28,6 +31,12 @@ export function usualTitle({ show, metric = '', quantile = '0.5', by = [] }: Pin
   const name = isQuantile ? `${QUANTILES[quantile]} ${titleOf(metric).toLowerCase()}` : titleOf(metric)
   return show === 'table' && by.length ? `${name} by ${by.map(titleOf).join(' and ').toLowerCase()}` : name
 }
+
+const FIELD_NEEDS: Record<string, Need> = { category: 'categories', country: 'countries' }
+
+/** Reports whether the shop sends what a panel's figure and fields need. */
+export const hasData = ({ metric = '', by = [] }: Pin, has: Has) =>
+  isKnown(shown(metric), has) && by.every(field => !FIELD_NEEDS[field] || has(FIELD_NEEDS[field]))
 
 export const filtersOf = ({ where = [] }: Pin) => filtersIn(where)
 

@@ -7,11 +7,14 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+"weir/cmd/weir/internal/testkit/mailtest"
 )
 
 // owner receives digests. Like the warehouse, it must be started outside virtual time.
 type owner struct {
 	url     string
+	box *mailtest.Box
 	mu      sync.Mutex
 	digests []digestEvent
 }
@@ -26,7 +29,7 @@ type digestEvent struct {
 }
 
 func newOwner(t *testing.T) *owner {
-	o := new(owner)
+	o := &owner{box: mailtest.New(t)}
 	o.url = receive(t, func(e digestEvent) {
 		o.mu.Lock()
 		defer o.mu.Unlock()
@@ -35,10 +38,17 @@ func newOwner(t *testing.T) *owner {
 	return o
 }
 
-// takeDigests adds the owner as a receiver, as the dashboard does.
+// takeDigests adds the owner as a receiver, as the dashboard does, and has Overview mailed daily.
 func (l *life) takeDigests(string) {
 	_, err := l.weir.request(http.MethodPut, "/v1/settings/receivers/owner", nil, fmt.Appendf(nil,
 		`{"format":"cloudevents", "url":%q, "events":["daily_digest", "weekly_digest"]}`, l.owner.url))
+	must(l.T, err)
+	_, err = l.weir.request(http.MethodPut, "/v1/settings/receivers/team", nil, fmt.Appendf(nil, `{"format":"email",
+		"url":"smtp+insecure://%s", "from":"weir@shop.example", "to":["ann@shop.example"], "events":["boards"]}`,
+		l.owner.box.Address))
+	must(l.T, err)
+	_, err = l.weir.request(http.MethodPut, "/v1/boards/overview/schedule?author=ann", nil,
+		[]byte(`{"every":"daily", "receivers":["settings-team"]}`))
 	must(l.T, err)
 }
 
@@ -66,6 +76,9 @@ func (l *life) expectDigests(ids string) {
 		l.Fatalf("the owner has the digests %v", got)
 	}
 	d := all[len(all)-1].Data
+	if day := d.To.AddDate(0, 0, -1).Format("Overview: Monday, 2 January 2006"); l.owner.box.Count(day, "Sales: ") != 1 {
+		l.Errorf("want one email with %q, got %q", day, l.owner.box.All())
+	}
 	days := "?from=" + d.From.Format(time.DateOnly) + "&to=" + d.To.Format(time.DateOnly)
 	var sales struct {
 		Series []struct{ Points []struct{ Value string } }
