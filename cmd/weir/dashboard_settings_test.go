@@ -8,6 +8,7 @@ import (
 	"time"
 
 	simhooks "weir/topology/sim/webhooks"
+	"weir/cmd/weir/internal/testkit/mailtest"
 	"weir/topology/testkit/tier"
 )
 
@@ -72,7 +73,7 @@ func TestSettingsReachEveryProcess(t *testing.T) {
 	tier.Slow(t)
 	longForm(t)
 	t.Parallel()
-	box := newMailbox(t)
+	box := mailtest.New(t)
 	config := fmt.Sprintf("kafka: {brokers: [%s]}\ntopics: {partitions: 1}\nwatermark: {idle: 1s}\n"+
 		"serve: {allowed_networks: [127.0.0.1]}\naccess: {sign_in: true, secret_file: %s}\n",
 		embeddedBroker(t), secretFile(t, strings.Repeat("0123456789abcdef", 4)))
@@ -89,7 +90,7 @@ func TestSettingsReachEveryProcess(t *testing.T) {
 
 	first.wantStatus(http.StatusOK, admin, http.MethodPatch, "/v1/settings", `{"time_zone":"America/Sao_Paulo"}`)
 	first.wantStatus(http.StatusOK, admin, http.MethodPut, "/v1/settings/receivers/desk", `{"format":"email",
-		"url":"smtp+insecure://`+box.address+`","from":"weir@shop.example","to":["ann@shop.example"],"events":["cases"],
+		"url":"smtp+insecure://`+box.Address+`","from":"weir@shop.example","to":["ann@shop.example"],"events":["cases"],
 		"dashboard":"https://weir.shop.example"}`)
 	first.awaitAnswer(admin, "/v1/audit", `"put-receiver"`)
 	process.says(`(msg="settings loaded" revision=2)`)
@@ -110,7 +111,7 @@ func TestSettingsReachEveryProcess(t *testing.T) {
 		if tries++; tries%100 == 1 {
 			second.wantStatus(http.StatusOK, admin, http.MethodPost, "/v1/events", cardTester(tries))
 		}
-		return box.has("https://weir.shop.example/cases/")
+		return box.Has("https://weir.shop.example/cases/")
 	})
 	second.awaitAnswer(admin, "/v1/metrics/orders?window=day&tz=America/Sao_Paulo&from=2020-03-01&to=2020-03-03",
 		`"start":"2020-03-01T[^}]*"count":1\b.*"start":"2020-03-02T[^}]*"count":1\b`)

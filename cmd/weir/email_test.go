@@ -2,71 +2,24 @@ package main
 
 import (
 	"fmt"
-	"io"
-	"mime/quotedprintable"
-	"net"
 	"net/http"
-	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
-	"github.com/emersion/go-smtp"
-
+	"weir/cmd/weir/internal/testkit/mailtest"
 	"weir/topology/access"
 )
-
-// mailbox is an SMTP server that keeps every email.
-type mailbox struct {
-	address string
-	mu      sync.Mutex
-	emails  []string
-}
-
-func newMailbox(t *testing.T) *mailbox {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	m := &mailbox{address: listener.Addr().String()}
-	server := smtp.NewServer(smtp.BackendFunc(func(*smtp.Conn) (smtp.Session, error) { return m, nil }))
-	go server.Serve(listener)
-	t.Cleanup(func() { server.Close() })
-	return m
-}
-
-func (m *mailbox) Reset()                               {}
-func (m *mailbox) Logout() error                        { return nil }
-func (m *mailbox) Mail(string, *smtp.MailOptions) error { return nil }
-func (m *mailbox) Rcpt(string, *smtp.RcptOptions) error { return nil }
-
-func (m *mailbox) Data(r io.Reader) error {
-	text, err := io.ReadAll(quotedprintable.NewReader(r))
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.emails = append(m.emails, string(text))
-	return err
-}
-
-// has reports whether one email has all the texts.
-func (m *mailbox) has(texts ...string) bool {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return slices.ContainsFunc(m.emails, func(email string) bool {
-		return !slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(email, text) })
-	})
-}
 
 func TestAnOwnerGetsATestAnIncidentAndADigestByEmail(t *testing.T) {
 	longForm(t)
 	t.Parallel()
-	box, admin := newMailbox(t), tokenOfRole(access.Admin)
+	box, admin := mailtest.New(t), tokenOfRole(access.Admin)
 	zone := fmt.Sprintf("Etc/GMT%+d", time.Now().UTC().Hour()-12) // it is noon there, so yesterday's digest is due
 	receiver := fmt.Sprintf("webhooks: [{name: owner, format: email, url: 'smtp+insecure://%s', from: weir@shop.example, "+
-		"to: [ann@shop.example], events: [incidents, daily_digest]}]\n", box.address)
+		"to: [ann@shop.example], events: [incidents, daily_digest]}]\n", box.Address)
 	r := weir(t, invocation{args: []string{"webhooks", "test", "owner", "--config", writeFile(t, "weir.yaml", receiver)}})
-	if r.code != 0 || !strings.Contains(r.out, "accepted the email") || !box.has("Subject: [shop.example] Test alert") {
+	if r.code != 0 || !strings.Contains(r.out, "accepted the email") || !box.Has("Subject: [shop.example] Test alert") {
 		t.Fatalf("the test: %+v", r)
 	}
 
@@ -87,9 +40,86 @@ func TestAnOwnerGetsATestAnIncidentAndADigestByEmail(t *testing.T) {
 	}
 	save("")
 	up.wait("the incident's email", func() bool {
-		return box.has("Subject: [Mugs] Orders <b>arrive", "Orders &lt;b&gt;arrive", "Reported: ")
+		return box.Has("Subject: [Mugs] Orders <b>arrive", "Orders &lt;b&gt;arrive", "Reported: ")
 	})
 	save("paused: true")
-	up.wait("the resolution", func() bool { return box.has("Subject: [Mugs] Resolved: Orders <b>arrive") })
-	up.wait("the digest", func() bool { return box.has("Sales: €12.50", "Cases that need a decision: 0") })
+	up.wait("the resolution", func() bool { return box.Has("Subject: [Mugs] Resolved: Orders <b>arrive") })
+	up.wait("the digest", func() bool { return box.Has("Sales: €12.50", "Cases that need a decision: 0") })
+}
+
+// TestLife has the schedule, because it needs a night to pass.
+func TestABoardIsMailedWithItsFiguresToTheChosenReceiver(t *testing.T) {
+	longForm(t)
+	t.Parallel()
+	box := mailtest.New(t)
+	admin, analyst, viewer := tokenOfRole(access.Admin), tokenOfRole(access.Analyst), tokenOfRole(access.Viewer)
+	receiver := func(name, event string) string {
+		return fmt.Sprintf("- {name: %s, format: email, url: 'smtp+insecure://%s', from: weir@shop.example, "+
+			"to: [%[1]s@shop.example], events: [%[3]s]}\n", name, box.Address, event)
+	}
+	up := startUp(t, "webhooks:\n"+receiver("team", "boards")+receiver("boss", "boards")+receiver("pager", "cases")+
+		fmt.Sprintf("watermark: {idle: 1s}\nshop: {time_zone: Etc/GMT%+d}\n", time.Now().UTC().Hour()-12)+
+		"access: {sign_in: true, tokens_file: "+
+		secretFile(t, "ann admin "+admin+"\nben analyst "+analyst+"\ncy viewer "+viewer)+"}", "--partitions", "1")
+	expect := func(status int, token, method, path, body string) string {
+		t.Helper()
+		got := up.request(token, method, "/v1/"+path, body)
+		if got.status != status {
+			t.Fatalf("%s %s: got %v, want %d", method, path, got, status)
+		}
+		return got.body
+	}
+	var events []string
+	for i, o := range []struct {
+		daysAgo, total int
+		country        string
+	}{{8, 10000, "DE"}, {1, 12000, "DE"}, {1, 190, "FR"}, {0, 7, "FR"}} {
+		both := fmt.Sprintf(`"order_id":"o-%d","currency":"EUR","time":%d`, i,
+			time.Now().UTC().AddDate(0, 0, -o.daysAgo).UnixMilli())
+		events = append(events, fmt.Sprintf(`{"id":"c-%d","type":"order.created",%s,"total":"%d.00","country":%q,
+			"customer_id":"canary"}, {"id":"p-%[1]d","type":"payment.captured",%[2]s,"payment_id":"p-%[1]d",
+			"amount":"%[3]d.00"}`, i, both, o.total, o.country))
+	}
+	up.request(admin, http.MethodPost, "/v1/events", "["+strings.Join(events, ",")+"]")
+	var panels []string
+	for i, p := range []string{`"text","text":"Read <b>this</b>"`, `"number","metric":"total_sales"`,
+		`"number","metric":"total_sales","where":["country:FR"]`, `"table","metric":"total_sales","by":["country"]`,
+		`"table","metric":"total_sales","by":["customer"]`, `"chart","metric":"orders"`, `"funnel"`,
+		`"orders","title":"Newest"`, `"number","metric":"on_time_rate","optional":true`} {
+		panels = append(panels, fmt.Sprintf(`{"id":"p%d","width":4,"height":4,"show":%s}`, i, p))
+	}
+	board := `{"title":"Trade","panels":[` + strings.Join(panels, ",") + `]}`
+	expect(200, analyst, "PUT", "boards/trade", board)
+
+	const daily = `{"every":"daily","receivers":["team"]}`
+	expect(403, viewer, "GET", "board-receivers", "")
+	expect(403, viewer, "POST", "boards/trade/send", daily)
+	expect(404, analyst, "POST", "boards/other/send", daily)
+	expect(422, analyst, "POST", "boards/trade/send", `{"every":"daily","receivers":["pager"]}`)
+	expect(422, analyst, "PUT", "boards/trade/schedule", `{"every":"daily","receivers":["ben@shop.example"]}`)
+	expect(200, analyst, "PUT", "boards/trade/schedule", daily)
+	if got := expect(200, analyst, "PUT", "boards/trade", board); !strings.Contains(got, daily) {
+		t.Errorf("replacing the board lost its schedule: %s", got)
+	}
+	up.wait("all sales", func() bool {
+		return strings.Contains(up.request(viewer, "GET",
+			"/v1/metrics/total_sales?source=facts&window=all&from=wall-10d", "").body, `"2219700"`)
+	})
+	up.wait("the mail", func() bool {
+		return up.request(analyst, "POST", "/v1/boards/trade/send", daily).status == http.StatusNoContent &&
+			box.Has("Total: 2 (↑ 100.0% vs 1)", "Paid: 2")
+	})
+	for _, want := range []string{"team@shop.example", "Read &lt;b&gt;this", "Sales: €12,190 (↑ 21.9% vs €10,000)",
+		"Sales (Country: France): €190.00", "Germany: €12,000 (↑ 20.0% vs €10,000)", "Highest: 2, ", "Newest: 2 orders",
+		"Only on the board: Sales by customer."} {
+		if !box.Has(want) {
+			t.Fatalf("want %q in %s", want, box.All())
+		}
+	}
+	if box.Has("canary") || box.Has("boss@") || box.Has("On-time") {
+		t.Errorf("got a customer, another receiver or a figure without data: %s", box.All())
+	}
+	expect(200, analyst, "DELETE", "boards/trade", "")
+	expect(200, analyst, "PUT", "boards/trade", board)
+	expect(404, analyst, "DELETE", "boards/trade/schedule", "") // it went with the first board
 }

@@ -1,14 +1,27 @@
 // Boards are arranged by pointer and by keys, by two people at once, and on the wall. Charts take marks and goals.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { accessible, agrees, close, fits, mock, open, openIn, shows, text, tile } from './browser.mjs'
+import { accessible, agrees, choose, close, fits, mock, open, openIn, shows, text, tile } from './browser.mjs'
 import { stuckOrder } from './cases.mjs'
 
 // The shop's first day is complete, so these hours don't change.
 const HOURS = 'from=2026-03-02T18:00:00Z&to=2026-03-03T00:00:00Z'
 const TITLES = `[...document.querySelectorAll('.board-cell :is(h2, .cover)')].map(e => e.textContent).join()`
 const NOTICE = text('.toast span')
-const euros = minor => '€' + (minor / 100).toLocaleString('en-GB', { minimumFractionDigits: 2 })
+const euros = minor => '€' + (minor < 1e6 ? minor / 100 : Math.round(minor / 100))
+  .toLocaleString('en-GB', { minimumFractionDigits: minor < 1e6 ? 2 : 0 })
+
+/** The share of the board that its panels and their gaps cover, in percent. */
+const COVERED = `(board => {
+  const gap = parseFloat(getComputedStyle(board).rowGap)
+  const area = e => (r => (r.width + gap) * (r.height + gap))(e.getBoundingClientRect())
+  return Math.round(100 * [...board.children].reduce((sum, e) => sum + area(e), 0) / area(board))
+})(document.querySelector('.board'))`
+
+async function pick(page, menu, item) {
+  await page.getByRole('button', { name: menu, exact: true }).click()
+  await page.click(`:popover-open :text("${item}")`)
+}
 
 export function boards(at) {
   const send = (method, path, body, type = 'application/json') =>
@@ -17,7 +30,8 @@ export function boards(at) {
     (await at().shop.get(`/v1/metrics/${name}?source=facts&window=all&convert=true&${more}`)).series[0].points[0].value
   async function addPanel(page, choice) {
     await page.click('#add-panel')
-    await page.selectOption('[aria-label="Figure or list"]', { label: choice })
+    await page.fill('dialog [type=search]', choice)
+    await shows(page, 'the preview', text('.board-preview h2'), choice)
     await page.click('dialog .pri')
     await shows(page, 'the notice', NOTICE, new RegExp('^Added “' + choice))
   }
@@ -66,7 +80,7 @@ export function boards(at) {
     await page.press('[aria-label="Resize: Net sales"]', 'ArrowRight')
     await shows(page, 'a size by keys', NOTICE, /5 of 12 columns wide/)
     const before = await saved()
-    await page.click('[aria-label="Remove: Best sellers"]')
+    await pick(page, 'More: Best sellers', 'Remove')
     await shows(page, 'a removal', TITLES, 'Net sales,Newest orders,Open cases')
     await shows(page, 'its notice', NOTICE, 'Removed “Best sellers”')
     await page.keyboard.press('u')
@@ -78,8 +92,9 @@ export function boards(at) {
     const rename = title => saved().then(({ panels: [first, ...others] }) =>
       send('PUT', '/v1/boards/' + id, JSON.stringify({ title: 'Trade', panels: [{ ...first, title }, ...others] })))
     await page.click('[aria-label="Change: Net sales"]')
-    await page.click('dialog :text-is("Table")')
+    await page.click('dialog :text-is("Split")')
     await page.selectOption('[aria-label="Split by"]', 'country')
+    await page.selectOption('[aria-label="Draw as"]', 'list')
     await rename('Theirs')
     await page.click('dialog .pri')
     await shows(page, 'both changes', text('.board-cell:has(.board-rows li) h2'), 'Theirs')
@@ -113,8 +128,7 @@ export function boards(at) {
       document.querySelector('.board').getBoundingClientRect().bottom > 0.95 * innerHeight`, true)
     assert.deepEqual(await accessible(wall, 'the wall'), [])
 
-    await page.click('text=Edit board')
-    await page.click('text=Rename or delete')
+    await pick(page, 'More about this board', 'Rename or delete')
     await page.click('text=Delete board')
     await shows(wall, 'the wall of a deleted board', text('.state b'), 'This board doesn’t exist')
     await page.click('.toast button:has-text("Undo")')
@@ -122,6 +136,55 @@ export function boards(at) {
     await close(wall)
     await close(page)
     await send('DELETE', '/v1/boards/' + id)
+  })
+
+  test('a board has no holes, takes text, and is copied, printed and made the start page', async () => {
+    const { browser, shop } = at()
+    const panels = [[2, 2], [2, 2], [8, 5], [7, 5], [2, 2], [3, 3], [6, 4], [2, 2]].map(([width, height], i) =>
+      ({ id: 'p' + i, show: width < 4 ? 'number' : 'chart', metric: 'orders', title: 'P' + i, width, height }))
+    const put = panels => send('PUT', '/v1/boards/monday', JSON.stringify({ title: 'Monday', panels }))
+    await put(panels)
+    const page = await open(browser, `${shop.url}/overview/monday?${HOURS}`)
+    await page.click('#add-panel')
+    await page.click('.board-choice label:text-is("Text")')
+    await page.fill('dialog textarea', 'See <b>the plan</b> at https://wiki.example/plan.')
+    assert.deepEqual(await accessible(page, 'the choice of a panel'), [])
+    await page.click('dialog .pri')
+    await shows(page, 'the text', text('.board-cell .board-text'), 'See <b>the plan</b> at https://wiki.example/plan.')
+    assert.equal(await page.getAttribute('.board-cell .board-text a', 'href'), 'https://wiki.example/plan')
+    for (const width of [360, 800, 1440]) {
+      await page.setViewportSize({ width, height: 900 })
+      await shows(page, 'no holes at ' + width, COVERED, 100)
+    }
+    await page.emulateMedia({ media: 'print' })
+    await shows(page, 'what is printed', 'document.body.innerText', /^Monday\s+2 Mar[^\n]*\s+P0/)
+    await page.emulateMedia({ media: null })
+
+    await page.click('text=Edit board')
+    await page.click('[aria-label="Change: P7"]')
+    await page.fill('dialog [name=title]', 'Typed')
+    await put(panels.slice(0, 1))
+    await shows(page, 'the removal', text('dialog [role=alert]'), /^Somebody has removed this panel/)
+    await page.click('dialog .pri')
+    await shows(page, 'the panel that is back', TITLES, 'P0,Typed')
+
+    await pick(page, 'More about this board', 'Make a copy')
+    await page.click('dialog .pri')
+    await shows(page, 'the copy', `${text('h1')} + ': ' + ${TITLES}`, 'Copy of Monday: P0,Typed')
+    const id = new URL(page.url()).pathname.split('/').at(-1)
+    await pick(page, 'More about this board', 'Use as my start page')
+    await page.goto(shop.url + '/')
+    await shows(page, 'the start page', text('h1'), 'Copy of Monday')
+    await page.click('.rail a[title=Home]')
+    await page.reload()
+    await shows(page, 'Home', text('.rail [aria-current]'), 'Home')
+
+    await page.goto(shop.url + '/overview/monday')
+    await pick(page, 'Share', 'Send by email')
+    await page.click('text=Set up email')
+    await page.waitForSelector('dialog [value=boards]:checked')
+    await close(page)
+    for (const one of ['monday', id]) await send('DELETE', '/v1/boards/' + one)
   })
 
   test('stuck orders, and the lists of Home and Delivery, can be added to a board', async () => {
@@ -166,17 +229,17 @@ export function boards(at) {
     await shows(page, 'the panel’s total', text(cards + '.metric-total > b'), String(series[0].points[0].count))
     await shows(page, 'the panel without a metric', text('[data-panel="team:brief"] .state b'), 'Figure unavailable')
     await page.waitForSelector(cards + '.metric-rows')
-    assert.equal(await page.getAttribute(cards + '[title="Save as CSV"]', 'aria-label'), `Save ${title} as CSV`)
+    assert.equal(await page.getAttribute(cards + '[aria-haspopup=menu]', 'aria-label'), 'More about ' + title)
     const change = await shows(page, 'the change of Sales', text('.tile .delta'), /\d%/)
     await shows(page, 'the same change on its chart', text('[data-panel=revenue] .delta'), change)
     assert.deepEqual(await accessible(page, 'team panels'), [])
 
     await page.click('text=Edit board')
-    await page.click('[aria-label="Remove: Brief"]')
+    await pick(page, 'More: Brief', 'Remove')
     await shows(page, 'the notice', NOTICE, 'Removed “Brief”')
     const { panels } = await shop.get('/v1/panels')
     assert.deepEqual(panels.map(p => p.id), ['cards'])
-    await page.click(cards + '[title=Remove]')
+    await pick(page, 'More: ' + title, 'Remove')
     await shows(page, 'the notice', NOTICE, `Removed “${title}”`)
     assert.deepEqual((await shop.get('/v1/panels')).panels, [])
     await page.click('.toast button:has-text("Undo")')
@@ -224,7 +287,7 @@ export function boards(at) {
     const { browser, shop } = at(), page = await open(browser, `${shop.url}/overview?${HOURS}`, { author: 'ana' })
     const tool = async word => {
       await page.hover('[data-panel=revenue]')
-      await page.click(`[aria-label="${word}: Sales"]`)
+      await choose(page, '[data-panel=revenue]', word)
     }
     await tool('Add or remove marks')
     await page.fill('dialog [name=text]', 'Newsletter')
@@ -241,10 +304,10 @@ export function boards(at) {
     await agrees(page, 'the month’s progress', text('.metric-goal b'),
       async () => '€' + Math.round(await sum('total_sales', 'from=2026-03-01&to=2026-04-01') / 100).toLocaleString('en-GB'))
     await shows(page, 'its pace', text('.metric-goal'), /^March goal .* of €9,000,000 \(0%\)(Below pace|Not reached)/)
-    await page.click('[title="Set a monthly goal"]')
+    await choose(page, '.panel:has(.band-chart)', 'Set a monthly goal')
     await page.click('text=Remove goal')
     await page.waitForSelector('.metric-goal', { state: 'detached' })
-    await page.click('[title="Add or remove marks"]')
+    await choose(page, '.panel:has(.band-chart)', 'Add or remove marks')
     await page.click('[aria-label="Remove Newsletter"]')
     await page.waitForSelector('.mark-d', { state: 'detached' })
     await close(page)
