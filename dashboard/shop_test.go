@@ -51,7 +51,7 @@ func TestBrowserShowsTheShopsDaysInItsCurrency(t *testing.T) {
 	p.until("today's revenue", tileOf("Money captured"), "₹600.00")
 	p.until("what it leaves out", `document.querySelector('.tile[aria-label^=Money] .board-gaps').textContent`,
 		"67% of payments, no rate for GBP")
-	p.until("no change, because only today lacks a rate", captionOf("Money captured"), "no comparison")
+	p.until("no change, because only today lacks a rate", captionOf("Money captured"), "")
 	p.visit(s.url + "/overview?range=today&currency=INR")
 	p.until("the exact amount", tileOf("Money captured")+" + "+captionOf("Money captured"),
 		"₹200.00down 60.0% from ₹500.00")
@@ -73,8 +73,8 @@ func TestBrowserComparesWithAWeekEarlier(t *testing.T) {
 	db.Count("revenue", head.Add(-20*time.Minute), 1, 5_00, "paypal", "eu", "FR", "EUR")
 	db.Watermark(head)
 	p := startBrowser(t).open(serve(t, db, "127.0.0.1:0").url+"/overview?range=1h", 1280, 900)
-	p.until("the outage", captionOf("Payment success"), "down 90.0 pp worse from about 90.0%")
-	p.until("a rise from nothing", captionOf("Money captured"), "up new from about €0.00")
+	p.until("the outage", captionOf("Payment success"), "down 90.0 pp worse vs 90.0%")
+	p.until("a rise from nothing", captionOf("Money captured"), "up new vs €0.00")
 	p.noErrors()
 }
 

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	simhooks "weir/topology/sim/webhooks"
 	"weir/cmd/weir/internal/testkit/mailtest"
+	simhooks "weir/topology/sim/webhooks"
 	"weir/topology/testkit/tier"
 )
 

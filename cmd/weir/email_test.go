@@ -63,11 +63,7 @@ func TestABoardIsMailedWithItsFiguresToTheChosenReceiver(t *testing.T) {
 		secretFile(t, "ann admin "+admin+"\nben analyst "+analyst+"\ncy viewer "+viewer)+"}", "--partitions", "1")
 	expect := func(status int, token, method, path, body string) string {
 		t.Helper()
-		got := up.request(token, method, "/v1/"+path, body)
-		if got.status != status {
-			t.Fatalf("%s %s: got %v, want %d", method, path, got, status)
-		}
-		return got.body
+		return up.wantStatus(status, token, method, "/v1/"+path, body)
 	}
 	var events []string
 	for i, o := range []struct {

@@ -49,7 +49,7 @@ export function boards(at) {
     const { id } = await saved(), url = `${shop.url}/overview/${id}?${HOURS}`
 
     await page.goto(`${shop.url}/reports/products?${HOURS}`)
-    await page.click('[aria-label="Add to board: Best sellers"]')
+    await choose(page, '[aria-labelledby=p-products]', 'Add to board')
     await page.selectOption('dialog [aria-label=Board]', id)
     await page.click('dialog .pri')
     await page.click('.toast :text("Show")')
@@ -193,17 +193,18 @@ export function boards(at) {
     await send('PUT', '/v1/boards/ops', JSON.stringify({ title: 'Operations', panels: [] }))
     const page = await open(browser, null, { author: 'ana' })
     for (const [path, name] of [['/inbox?show=stuck'], ['/inbox?show=stuck&rule=' + rule],
-      ['/reports/delivery', 'Between stages'], ['/', 'Newest open cases'], ['/', 'Payments that succeed']]) {
+      ['/reports/delivery', 'Between stages'], ['/', 'Payments that succeed']]) {
       await page.goto(shop.url + path)
       if (!name) await page.waitForSelector('.alert-table')
-      await page.click(name ? `[aria-label="Add to board: ${name}"]` : 'header :text("Add to board")')
+      if (name === 'Between stages') await choose(page, '[aria-labelledby=p-between]', 'Add to board')
+      else await page.click(name ? `[aria-label="Add to board: ${name}"]` : 'header :text("Add to board")')
       await page.selectOption('dialog [aria-label=Board]', 'ops')
       await page.click('dialog .pri')
       await shows(page, 'the notice', NOTICE, /^Added .* to Operations$/)
     }
     await page.click('.toast :text("Show")')
     await shows(page, 'the board', TITLES,
-      `Stuck orders,${title},Between stages,Newest open cases,Payment success rate by country and method`)
+      `Stuck orders,${title},Between stages,Payment success rate by country and method`)
     const count = selector => `document.querySelectorAll('.board-cell${selector}').length`
     const { findings } = await shop.get('/v1/findings')
     await shows(page, 'a row for each rule', count(':first-child .item'), findings.length)

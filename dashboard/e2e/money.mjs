@@ -55,6 +55,7 @@ export function money(at) {
     await page.route('**/v1/rulebook/revisions', r => r.fulfill({ json: { revisions } }))
     await page.goto(shop.url + '/overview?range=24h')
     await shows(page, 'the labels', `[...document.querySelectorAll('[data-panel=revenue] text.t')].map(e => e.textContent).join()`, '2 marks')
+    await page.click('button:text-is("Share")')
     await page.click('button:has-text("Copy link")')
     const link = new URL(await shows(page, 'the link', 'navigator.clipboard.readText()', /from=/))
     assert.equal(Date.parse(link.searchParams.get('to')) - Date.parse(link.searchParams.get('from')), 24 * 3600e3)

@@ -271,8 +271,7 @@ export function questions(at) {
       assert.equal(await listed('.fun .st a'), friday.length)
       assert.equal(await page.inputValue('[aria-label="Compare with"]'), 'year')
       assert.match(await page.textContent('main'), /Units sold/)
-      const ofOrders = page.locator('.board-cell:not([data-panel=logins_failed], [data-panel=accounts_created])')
-      assert.doesNotMatch((await ofOrders.allTextContents()).join(), /Not filtered by|ouldn’t load/)
+      assert.doesNotMatch(await page.textContent('.board'), /Not filtered by|ouldn’t load/)
     })
   })
 }

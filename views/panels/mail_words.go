@@ -12,6 +12,7 @@ import (
 
 	"weir/topology/metric"
 	"weir/topology/spelling"
+	"weir/views/internal/declines"
 	"weir/views/internal/facts/figures"
 	"weir/views/query"
 )
@@ -65,7 +66,7 @@ func (c *composer) headingOf(p boardPanel) string {
 
 // codeFields have values such as apple_pay. Those of other fields stay as the shop has sent them.
 var codeFields = []string{"method", "card_brand", "customer_type", "decline_reason", "decline_code", "stage", "channel",
-	"category", "main_category"}
+	"carrier", "category", "main_category"}
 
 // nameOf returns a field's value as people say it.
 func nameOf(field, value string) string {
@@ -81,7 +82,7 @@ func nameOf(field, value string) string {
 		return "Unknown"
 	case slices.Contains(codeFields, field) && plainWord.MatchString(value):
 		return cmp.Or(map[string]string{"dispatched": "Shipped", "paypal": "PayPal"}[value],
-			strings.ToUpper(value[:1])+strings.ReplaceAll(value[1:], "_", " "))
+			strings.ToUpper(value[:1])+declines.Name(value)[1:])
 	}
 	return spelling.Shorten(value, maxRowName)
 }

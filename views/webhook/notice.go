@@ -67,9 +67,6 @@ func (n *notice) addNotes(warnings []string) {
 	}
 }
 
-// advise ends a notice with what its reader should do.
-func (n *notice) advise(text string) { n.add(part{Heading: "What to do"}, part{Text: text}) }
-
 var lineBreaks = regexp.MustCompile(`[\n\v\f\r\x{85}\x{2028}\x{2029}]+`)
 
 // finish names the shop, and puts each text on one line. A value that a shopper typed, such as a coupon, could

@@ -65,7 +65,8 @@ export function isAnswerable(panel: Pin, scope: Scope) {
   return !name || scope.catalogue.metrics.some(m => m.name === name && !missingField(m, panel))
 }
 
-export const titleIn = (panel: Pin, scope: Scope) => panel.title || usualTitle({ ...panel, metric: figureName(panel, scope) })
+export const titleIn = (panel: Pin, scope: Scope) =>
+  panel.title || usualTitle({ ...panel, metric: figureName(panel, scope) })
 
 /** Says what sets a panel apart from the page. */
 function scopeWord(panel: Pin) {
@@ -111,7 +112,13 @@ function Figure({ panel, name, frame: plain, scope }: { panel: Pin; name: string
   const shared = scope.view.where.filter(([label]) => show !== 'table' || !by.includes(label))
   const hasItems = metric.table === 'items' || metric.labels.includes('category')
   const { where, note } = combine(filtersOf(panel), shared, fieldsOf(metric), hasItems)
-  const own = query({ where: whereParam(where), by: by.join(), quantile, worse, draw: show === 'table' ? (panel.draw ?? 'list') : '' })
+  const own = query({
+    where: whereParam(where),
+    by: by.join(),
+    quantile,
+    worse,
+    draw: show === 'table' ? (panel.draw ?? 'list') : '',
+  })
   const params = new URLSearchParams(`${paramsOf(panel, scope.view)}&${own}`)
   const view = { ...viewIn(metric, params), by }
   const period = periodOf(view, watermarkOf(catalogue, view))
@@ -151,16 +158,18 @@ export function Content({ panel, scope, inert }: { panel: api.BoardPanel; scope:
   const frame = { id: 'p-' + panel.id, title: titleIn(panel, scope), what: scopeWord(panel) }
   const listView = () => ({ ...viewIn(view.metric, paramsOf(panel, view)), where: view.where })
   return (
-      <div class="board-content" inert={inert}>
-        <Boundary>
-          {showsFigure(panel) || panel.show === 'funnel' ? (
-            <Figure {...{ panel, name, frame, scope }} />
-          ) : panel.show === 'text' ? (<Text panel={panel} />) : panel.show === 'report' ? (
-            <reports.Table {...{ panel, view, catalogue, frame }} />
-          ) : (
-            <List {...{ panel, catalogue, frame }} view={listView()} />
-          )}
-        </Boundary>
-      </div>
+    <div class="board-content" inert={inert}>
+      <Boundary>
+        {showsFigure(panel) || panel.show === 'funnel' ? (
+          <Figure {...{ panel, name, frame, scope }} />
+        ) : panel.show === 'text' ? (
+          <Text panel={panel} />
+        ) : panel.show === 'report' ? (
+          <reports.Table {...{ panel, view, catalogue, frame }} />
+        ) : (
+          <List {...{ panel, catalogue, frame }} view={listView()} />
+        )}
+      </Boundary>
+    </div>
   )
 }

@@ -2,7 +2,6 @@
 import type * as api from 'weir/api'
 import * as f from '../../format.js'
 import { Fragment, h } from '../../html.js'
-import { Icon } from '../../icons.js'
 import { Asked, Panel, State, points } from '../../parts.js'
 import { isAboutImport, shop } from '../../shop.js'
 import { useHas } from '../../ui/has.js'
@@ -122,8 +121,7 @@ export function Funnel({ frame, view, catalogue, note }: FigureProps) {
               <>
                 {i > 0 && (
                   <div class="cv">
-                    <Icon name="dn" size="12" />
-                    <b>{f.percentText(s.step)}</b>
+                    <b>{f.percentText(s.step)}</b> went on
                     <span class="sp" />
                     {Math.abs(s.moved) >= 0.0005 && (s.moved > 0 ? '+' : '−') + points(s.moved)}
                   </div>

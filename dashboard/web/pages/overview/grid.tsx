@@ -45,7 +45,9 @@ export function Grid({ board, scope, isArranging, onChange }: Props) {
   const isAsking = facts.value?.last_order && !received.data && !received.error
   if (isAsking && board.panels.some(p => p.optional)) return <Skeleton height={300} />
 
-  const panels = board.panels.filter(p => !p.optional || (isAnswerable(p, scope) && (!received.data || hasData(p, has))))
+  const panels = board.panels.filter(
+    p => !p.optional || (isAnswerable(p, scope) && (!received.data || hasData(p, has))),
+  )
   const sizes = panels.map(p => (p.id === resized?.id ? resized : p))
   const places = layout(sizes, screen)
   const styleOf = (id: string) => Object.fromEntries(Object.entries(places.get(id)!).map(([k, v]) => ['--' + k, v]))

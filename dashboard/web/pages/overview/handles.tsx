@@ -76,7 +76,11 @@ export function Handles({ panel, board, title, onChange, onResize }: Props) {
     const said = `Moved “${title}” to place ${place + 1} of ${ids.length}`
     changeAndTell(board.id, move(panel.id, others[place]), said, move(panel.id, others[index]))
   }
-  const grown = (columns: number, rows: number) => ({ ...panel, width: clamp(panel.width + columns, 2), height: clamp(panel.height + rows, panel.show === 'text' ? 1 : 2) })
+  const grown = (columns: number, rows: number) => ({
+    ...panel,
+    width: clamp(panel.width + columns, 2),
+    height: clamp(panel.height + rows, panel.show === 'text' ? 1 : 2),
+  })
   function resize(next: api.BoardPanel) {
     if (next.width === panel.width && next.height === panel.height) return
     const said = `“${title}” is now ${next.width} of 12 columns wide and ${next.height} rows high`
@@ -139,12 +143,22 @@ export function Handles({ panel, board, title, onChange, onResize }: Props) {
           onPointerDown: dragToMove,
           onKeyDown: onArrow((dx, dy) => moveTo(index + dx + dy, true)),
         })}
-        <button class="btn ghost s" aria-label={'Change: ' + title} aria-haspopup="dialog" onClick={() => onChange(panel)}>Change</button>
-        <Menu name={'More: ' + title} items={[
-          index > 0 && { label: 'Move earlier', icon: 'left', onClick: () => moveTo(index - 1, true) },
-          index < others.length && { label: 'Move later', icon: 'right', onClick: () => moveTo(index + 1, true) },
-          { label: 'Remove', icon: 'x', onClick: erase },
-        ]} />
+        <button
+          class="btn ghost s"
+          aria-label={'Change: ' + title}
+          aria-haspopup="dialog"
+          onClick={() => onChange(panel)}
+        >
+          Change
+        </button>
+        <Menu
+          name={'More: ' + title}
+          items={[
+            index > 0 && { label: 'Move earlier', icon: 'left', onClick: () => moveTo(index - 1, true) },
+            index < others.length && { label: 'Move later', icon: 'right', onClick: () => moveTo(index + 1, true) },
+            { label: 'Remove', icon: 'x', onClick: erase },
+          ]}
+        />
       </div>
       {button('corner', 'Resize', {
         class: 'btn ghost s sq board-corner',

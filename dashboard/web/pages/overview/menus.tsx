@@ -15,7 +15,8 @@ import { START_PAGE, startPage } from '../../ui/places.js'
 
 async function copyLink({ months, days, from, to }: Period) {
   // A calendar period keeps its name, so that it is still compared with the same part of the one before.
-  const link = location.origin + at(addressWith({ ...(!months && !days && { range: '' }), from: iso(from), to: iso(to) }))
+  const link =
+    location.origin + at(addressWith({ ...(!months && !days && { range: '' }), from: iso(from), to: iso(to) }))
   if (await copy(link)) tell('Link copied')
   else prompt('Couldn’t use the clipboard. Copy it from here:', link)
 }

@@ -118,7 +118,7 @@ export function Boards({ id, reports }: { id?: string; reports: Reports }) {
       ) : !board.panels.length ? (
         <Nothing title="This board is empty">Choose Add panel, or Add to board beside any figure or list.</Nothing>
       ) : (
-scope && <Grid key={board.id} {...{ board, scope, isArranging }} onChange={setChanging} />
+        scope && <Grid key={board.id} {...{ board, scope, isArranging }} onChange={setChanging} />
       )}
     </Asked>
   )
@@ -144,7 +144,12 @@ scope && <Grid key={board.id} {...{ board, scope, isArranging }} onChange={setCh
     <main class="main boards" id="main" tabIndex={-1}>
       <nav class="board-tabs" aria-label="Boards">
         {boards.map(b => (
-          <a key={b.id} class="ell" href={addressWith({ table: '' }, pathOf(b.id))} aria-current={b === board ? 'page' : undefined}>
+          <a
+            key={b.id}
+            class="ell"
+            href={addressWith({ table: '' }, pathOf(b.id))}
+            aria-current={b === board ? 'page' : undefined}
+          >
             <bdi>{b.title}</bdi>
           </a>
         ))}
@@ -158,7 +163,7 @@ scope && <Grid key={board.id} {...{ board, scope, isArranging }} onChange={setCh
       <div class="head wrap">
         <h1 class="ell">{title}</h1>
         <p>{when}</p>
-<div class="board-printed muted">{summary}</div>
+        <div class="board-printed muted">{summary}</div>
         {view?.from && (
           <button class="btn s" onClick={() => change({ from: '', to: '', step: '' })}>
             <Icon name="zoom" size="12" />
@@ -166,7 +171,7 @@ scope && <Grid key={board.id} {...{ board, scope, isArranging }} onChange={setCh
           </button>
         )}
         <span class="sp" />
-{board && isFilled && <Menus {...{ board, period, mayEdit }} open={setDialog} />}
+        {board && isFilled && <Menus {...{ board, period, mayEdit }} open={setDialog} />}
         {mayEdit && (
           <button class="btn s" key="arrange" onClick={() => setArranging(!isArranging)}>
             <Icon name={isArranging ? 'check' : 'draft'} size="12" />
@@ -175,24 +180,28 @@ scope && <Grid key={board.id} {...{ board, scope, isArranging }} onChange={setCh
         )}
         {add}
       </div>
-{view && board && <Controls view={view} period={period} catalogue={catalogue} />}
+      {view && board && <Controls view={view} period={period} catalogue={catalogue} />}
       {isArranging && (
         <p class="board-help muted sm" id="board-help">
-          Drag a panel by its handle to move it, or by its corner to size it. The arrow keys work on both. Panels grow to fill their row. Changes are
-          saved at once, for everyone.
+          Drag a panel by its handle to move it, or by its corner to size it. The arrow keys work on both. Panels grow
+          to fill their row. Changes are saved at once, for everyone.
         </p>
       )}
       <Staleness />
       {unchecked}
       {content}
-      {dialog === 'panel' && board && <PanelDialog board={board.id} tables={reports.pins} preview={preview} onClose={close} />}
-{changing && <PanelDialog pin={changing} board={id || OVERVIEW} preview={preview} onClose={() => setChanging(undefined)} />}
-{dialog === 'mail' && board && <MailDialog board={board} onClose={close} />}
+      {dialog === 'panel' && board && (
+        <PanelDialog board={board.id} tables={reports.pins} preview={preview} onClose={close} />
+      )}
+      {changing && (
+        <PanelDialog pin={changing} board={id || OVERVIEW} preview={preview} onClose={() => setChanging(undefined)} />
+      )}
+      {dialog === 'mail' && board && <MailDialog board={board} onClose={close} />}
       {/new|copy|rename/.test(dialog) && (
         <BoardDialog
           board={dialog === 'rename' ? board : undefined}
-original={dialog === 'copy' ? board : undefined}
-open={id => go(addressWith({ table: '' }, pathOf(id)), false)}
+          original={dialog === 'copy' ? board : undefined}
+          open={id => go(addressWith({ table: '' }, pathOf(id)), false)}
           onClose={close}
         />
       )}

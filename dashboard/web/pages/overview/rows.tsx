@@ -34,8 +34,7 @@ export function Rows({ frame, view: asked, catalogue, note }: FigureProps) {
   const most = isComparable ? all.reduce((most, r) => Math.max(most, r.value ?? 0), 0) : 0
   const slice = (r: Row) => by.map((field): Filter => [field, r.labels[field]])
   const keyOf = (r: Row) => JSON.stringify(slice(r))
-  const wordOf = (r: Row) =>
-titleOfRow(view, r)
+  const wordOf = (r: Row) => titleOfRow(view, r)
   const scope = JSON.stringify([metric.name, by, view.where, view.range, view.from])
   const [box, rows] = useStill(all, keyOf, MAX_SHOWN, scope) as [RefObject<HTMLUListElement>, Row[]]
   const warnings = data?.warnings.filter(w => !isAboutImport(w)) ?? []
@@ -61,7 +60,9 @@ titleOfRow(view, r)
                   <bdi class="ell">{wordOf(r)}</bdi>
                 </button>
                 <b class="b">
-                  <Behind href={r.count > 0 && ordersOf(data!.period, where)}>{formatOf(metric, r)(r.value)}</Behind>
+                  <Behind href={r.count > 0 && ordersOf(data!.period, where)}>
+                    {formatOf(metric, r, most)(r.value)}
+                  </Behind>
                 </b>
                 <Change view={view} row={r} />
               </li>

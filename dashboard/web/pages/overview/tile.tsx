@@ -1,10 +1,11 @@
 // A figure as one number, with its change and its trend.
+import * as f from '../../format.js'
 import { h } from '../../html.js'
 import { Icon } from '../../icons.js'
 import { AsOf, Asked, Panel, Spark, sentenceOf } from '../../parts.js'
 import { prose } from '../../say.js'
 import { coverageNote, isAboutImport } from '../../shop.js'
-import { NONE_KNOWN, } from '../../ui/figures.js'
+import { NONE_KNOWN } from '../../ui/figures.js'
 import { Versus } from '../../ui/metric/change.js'
 import { caveatsOf, eventsWord } from '../../ui/metric/words.js'
 import { loadChart, loadFigures, useLoaded } from '../../ui/metric/load.js'
@@ -29,11 +30,11 @@ const load: typeof loadChart = async (get, view, period, catalogue) => {
 }
 
 /** Averages adjacent values, so that at most MAX_POINTS remain. */
-function thinned(values: (number | null)[]) {
+function thinned(values: number[]) {
   const size = Math.ceil(values.length / MAX_POINTS)
   return Array.from({ length: Math.ceil(values.length / size) || 0 }, (_, i) => {
-    const known = values.slice(i * size, (i + 1) * size).filter(v => v != null)
-    return known.length ? known.reduce((a, b) => a + b) / known.length : null
+    const some = values.slice(i * size, (i + 1) * size)
+    return some.reduce((a, b) => a + b) / some.length
   })
 }
 
@@ -51,6 +52,8 @@ export function Tile({ frame, view: asked, catalogue, note, href }: FigureProps 
   const row = data && judge(view, data.figures[0])
   const format = row && formatOf(view.metric, row)
   const text = !row ? '' : row.isUnpaid ? NONE_KNOWN : format!(row.value)
+  const earlier = data?.earlier
+  const when = earlier && (earlier.rough ? 'Estimated for ' : '') + f.period(earlier.from, earlier.to)
   // The page warns of imports.
   const caveats = unsaid(data ? caveatsOf(view, data) : []).filter(c => !isAboutImport(c))
   const warning = prose(caveats.map(sentenceOf).join(' '))
@@ -75,15 +78,13 @@ export function Tile({ frame, view: asked, catalogue, note, href }: FigureProps 
       <div class="v" style={`--letters: ${text.length}`}>
         {row ? <Behind href={row.count > 0 && ordersOf(data.period, view.where)}>{text}</Behind> : <div class="sk w" />}
       </div>
-      <div class="d sm ell">
-{row && <Versus view={view} row={row} />}
-      </div>
+      <div class="d sm ell">{row && <Versus view={view} row={row} when={when} />}</div>
       {gaps ? (
         <div class="board-gaps sm warn" title={gaps}>
           {gaps}
         </div>
       ) : (
-        <Spark list={thinned(data?.points.map(p => (p.value == null ? null : Number(p.value))) ?? [])} />
+        <Spark list={thinned(data?.points.flatMap(p => (p.value == null ? [] : Number(p.value))) ?? [])} />
       )}
     </div>
   )

@@ -20,7 +20,8 @@ export function Notifications() {
   useEffect(() => {
     if (!isForBoards) return
     const known = receivers.find(r => r.format === 'email' && !r.locked)
-    if (known && !receivers.some(r => r.events?.includes('boards'))) edit({ ...known, events: [...known.events!, 'boards'] })
+    if (known && !receivers.some(r => r.events?.includes('boards')))
+      edit({ ...known, events: [...known.events!, 'boards'] })
     else edit({ format: 'email', address: known?.address, from: known?.from, events: ['boards'] })
     set({ add: '' })
   }, [isForBoards])

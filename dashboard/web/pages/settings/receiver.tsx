@@ -93,19 +93,21 @@ export function ReceiverDialog({ of, settings, onClose }: { of: Draft; settings:
         {format === 'email' ? <Email of={of} hasSecret={!!saved?.has_secret} /> : <Hook format={format} of={saved} />}
         <fieldset>
           <legend>What to send</legend>
-          {Object.entries(EVENTS).filter(([event]) => event !== 'boards' || format === 'email').map(([event, [word, when]]) => (
-            <label class="radio">
-              <input
-                type="checkbox"
-                name="events"
-                value={event}
-                defaultChecked={(of.events ?? ['incidents', 'cases']).includes(event)}
-              />
-              <span>
-                {word}: {when}
-              </span>
-            </label>
-          ))}
+          {Object.entries(EVENTS)
+            .filter(([event]) => event !== 'boards' || format === 'email')
+            .map(([event, [word, when]]) => (
+              <label class="radio">
+                <input
+                  type="checkbox"
+                  name="events"
+                  value={event}
+                  defaultChecked={(of.events ?? ['incidents', 'cases']).includes(event)}
+                />
+                <span>
+                  {word}: {when}
+                </span>
+              </label>
+            ))}
         </fieldset>
         <div class="form settings-pair">
           <label>

@@ -82,10 +82,7 @@ export const tellRefusal = (error: Error) => tell(reasonOf(error), { bad: true }
 
 /** Saves a change, and says how that went. */
 export const changeAndTell = (id: string, edit: Edit, text: string, undo?: Edit): Promise<void> =>
-  change(id, edit).then(
-    () => tell(text, { undo: undo && (() => changeAndTell(id, undo, 'Undone')) }),
-    tellRefusal,
-  )
+  change(id, edit).then(() => tell(text, { undo: undo && (() => changeAndTell(id, undo, 'Undone')) }), tellRefusal)
 
 /** Returns an edit of a board that must still exist. */
 export const editing =

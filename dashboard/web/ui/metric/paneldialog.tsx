@@ -128,14 +128,19 @@ export function PanelDialog({ pin, board, tables = [], preview, onClose }: Props
       href: board ? '' : `${pathOf(into)}#p-${id}`,
     })
     onClose()
-    if (board) setTimeout(() => document.querySelector(`[data-panel="${panel.id}"]`)?.scrollIntoView({ block: 'nearest' }))
+    if (board)
+      setTimeout(() => document.querySelector(`[data-panel="${panel.id}"]`)?.scrollIntoView({ block: 'nearest' }))
   }
 
   return (
     <>
       <Dialog title={pin?.id ? 'Change panel' : pin ? 'Add to board' : 'Add panel'} onClose={onClose}>
         <Form verb={pin?.id ? 'Save' : 'Add panel'} onSave={save}>
-          {isRemoved && (<p class="warn sm" role="alert">Somebody has removed this panel. Saving puts it back.</p>)}
+          {isRemoved && (
+            <p class="warn sm" role="alert">
+              Somebody has removed this panel. Saving puts it back.
+            </p>
+          )}
           {!board && (
             <Choice label="Board" value={target} onPick={setTarget}>
               {boards.map(b => (
@@ -156,7 +161,12 @@ export function PanelDialog({ pin, board, tables = [], preview, onClose }: Props
               />
             </label>
           )}
-          {!pin && (<PanelChoice {...{ catalogue, tables, chosen }} onChoose={one => [choose, setDraft].forEach(set => set(one))} />)}
+          {!pin && (
+            <PanelChoice
+              {...{ catalogue, tables, chosen }}
+              onChoose={one => [choose, setDraft].forEach(set => set(one))}
+            />
+          )}
           {preview && (
             <div class="board board-preview" key={[show, draft.metric, draft.query].join()}>
               {(show !== 'table' || by.length > 0) && preview({ ...panel, id: 'preview' })}
@@ -181,7 +191,9 @@ export function PanelDialog({ pin, board, tables = [], preview, onClose }: Props
               ))}
               {drawings(by).length > 1 && (
                 <Choice label="Draw as" value={draft.draw ?? 'list'} onPick={name => edit(drawn(name))}>
-                  {drawings(by).map(name => (<option value={name}>{DRAWINGS[name]}</option>))}
+                  {drawings(by).map(name => (
+                    <option value={name}>{DRAWINGS[name]}</option>
+                  ))}
                 </Choice>
               )}
             </div>
@@ -208,31 +220,39 @@ export function PanelDialog({ pin, board, tables = [], preview, onClose }: Props
               )}
             </div>
           )}
-<div class="board-pair">
-{!/cases|incidents|stuck|report|text/.test(show) && (
-            <Choice label="Range" value={draft.range ?? ''} onPick={range => edit({ range: range || undefined })}>
-              <option value="">The board’s range</option>
-              {RANGES.map(r => (
-                <option value={r.name}>{r.label}</option>
-              ))}
-            </Choice>
-          )}
-          <label>
-            Title
-            <input
-              class="field"
-              name="title"
-              maxLength={80}
-              placeholder={show === 'text' ? '' : usualTitle(draft)}
-              value={draft.title ?? ''}
-              onInput={e => edit({ title: e.currentTarget.value })}
-            />
-          </label>
-</div>
+          <div class="board-pair">
+            {!/cases|incidents|stuck|report|text/.test(show) && (
+              <Choice label="Range" value={draft.range ?? ''} onPick={range => edit({ range: range || undefined })}>
+                <option value="">The board’s range</option>
+                {RANGES.map(r => (
+                  <option value={r.name}>{r.label}</option>
+                ))}
+              </Choice>
+            )}
+            <label>
+              Title
+              <input
+                class="field"
+                name="title"
+                maxLength={80}
+                placeholder={show === 'text' ? '' : usualTitle(draft)}
+                value={draft.title ?? ''}
+                onInput={e => edit({ title: e.currentTarget.value })}
+              />
+            </label>
+          </div>
           {show === 'text' && (
             <label>
               Text
-              <textarea class="field" name="text" rows={4} maxLength={2000} placeholder="Everyone on the team sees this, so leave out customers’ details." value={draft.text ?? ''} onInput={e => edit({ text: e.currentTarget.value })} />
+              <textarea
+                class="field"
+                name="text"
+                rows={4}
+                maxLength={2000}
+                placeholder="Everyone on the team sees this, so leave out customers’ details."
+                value={draft.text ?? ''}
+                onInput={e => edit({ text: e.currentTarget.value })}
+              />
             </label>
           )}
           {draft.id && (
@@ -244,7 +264,7 @@ export function PanelDialog({ pin, board, tables = [], preview, onClose }: Props
               </Choice>
               <Choice label="Height" value={draft.height!} onPick={n => edit({ height: Number(n) })}>
                 {(show === 'text' ? [1, ...SIZES] : SIZES).map(n => (
-<option value={n}>{plural(n, 'row')}</option>
+                  <option value={n}>{plural(n, 'row')}</option>
                 ))}
               </Choice>
             </div>

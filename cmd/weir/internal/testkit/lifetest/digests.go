@@ -8,13 +8,13 @@ import (
 	"testing"
 	"time"
 
-"weir/cmd/weir/internal/testkit/mailtest"
+	"weir/cmd/weir/internal/testkit/mailtest"
 )
 
 // owner receives digests. Like the warehouse, it must be started outside virtual time.
 type owner struct {
 	url     string
-	box *mailtest.Box
+	box     *mailtest.Box
 	mu      sync.Mutex
 	digests []digestEvent
 }
