@@ -17,7 +17,7 @@ import (
 	"weir/topology/testkit/tier"
 )
 
-const rebuildSection = "operations: Rebuild a table"
+const rebuildSection = "reference/operations: Rebuild a table"
 
 // deleteTables follows the manual's steps for a rebuild, except for the final start.
 func (o *operator) deleteTables(groups ...string) {
@@ -182,11 +182,11 @@ func TestRebuiltMetricsSurviveRepartitionAndRestore(t *testing.T) {
 	o.serve.settled(30)
 	o.serve.awaitCount("orders", 30)
 
-	const section = "operations: A cluster"
+	const section = "reference/operations: A cluster"
 	file := filepath.Join(t.TempDir(), "shop.tar.zst")
 	o.process.stop()
 	o.run(section, "weir backup", file)
-	o.run("operations: Check a backup", "weir restore", file, "--check")
+	o.run("backup: Check a backup", "weir restore", file, "--check")
 	o.serve.stop()
 	topics, err := o.adm.ListTopics(t.Context())
 	if err != nil {

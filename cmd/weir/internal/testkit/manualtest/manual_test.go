@@ -164,7 +164,7 @@ func TestLinesOfTheManualFitTheScreen(t *testing.T) {
 }
 
 func TestOperationsExplainsLogMessages(t *testing.T) {
-	page := Pages(t, root)["docs/operations.md"]
+	page := Pages(t, root)["docs/reference/operations.md"]
 	_, section, _ := strings.Cut(page, "## Log messages")
 	section, _, _ = strings.Cut(section, "\n## ")
 	messages := regexp.MustCompile("(?m)^\\| `([^`]+)`").FindAllStringSubmatch(section, -1)
@@ -174,7 +174,7 @@ func TestOperationsExplainsLogMessages(t *testing.T) {
 	code := sourcesOf(t, root+"topology/engine") + sourcesOf(t, root+"views/panics")
 	for _, m := range messages {
 		if !strings.Contains(code, m[1]) {
-			t.Errorf("docs/operations.md explains %q, which weir never logs", m[1])
+			t.Errorf("docs/reference/operations.md explains %q, which weir never logs", m[1])
 		}
 	}
 }
