@@ -254,6 +254,9 @@ export function questions(at) {
 
     question('Home and Delivery start from the last order, and agree with the reports', async () => {
       const sales = euros(salesOf(between('2025-12-15', '2025-12-16')))
+      await shows(page, 'the 30 days', text('.today-lead dt'), 'Sales · 16 Nov – 15 Dec 2025')
+      await shows(page, 'what is to ship', text(panel('ship') + ' .today-sum'), count(unshipped) + ' orders')
+      await page.click('[aria-label=Period] :text("15 Dec")')
       await shows(page, 'the verdict', text('h1'), `Sales were ${sales} on 15 Dec 2025`)
       await report('Delivery')
       await shows(page, 'paid and not shipped', text('.waits li:nth-child(2) a'), count(unshipped))

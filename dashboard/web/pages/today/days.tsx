@@ -50,7 +50,9 @@ export function Days({ day, start, totals, incidents }: SalesProps & { start: nu
         />
         <Fact name="Orders" href={ordersOf('orders', range, true)} text={orders.text} />
         <Loss day={day} of={incidents}>
-          {customers.answer && <Fact name="Customers" href={'/reports/customers?' + query(range)} text={customers.text} />}
+          {customers.answer && (
+            <Fact name="Customers" href={'/reports/customers?' + query(range)} text={customers.text} />
+          )}
           {isToday && <Fact name={title + ' today'} href={reportLink(day)} text={ofDay} />}
         </Loss>
       </dl>

@@ -61,7 +61,11 @@ export function IncidentRow({ incident, day, chosen, onChange }: Props) {
   const from = Date.parse(incident.since) - HOUR
   return (
     <li class={'today-incident' + (chosen ? ' chosen' : '')} ref={row} tabIndex={-1}>
-      {status === 'open' && !incident.silence ? <Severity of={incident.severity} bare /> : <Icon name={status === 'open' ? 'clock' : 'check'} />}
+      {status === 'open' && !incident.silence ? (
+        <Severity of={incident.severity} bare />
+      ) : (
+        <Icon name={status === 'open' ? 'clock' : 'check'} />
+      )}
       <div class="today-story">
         <h3>
           {isConnection ? (

@@ -47,7 +47,11 @@ export function Month({ day }: { day: Day }) {
     </button>
   )
   return (
-    <Panel id="p-month" title={`${titleOf(metric)} in ${monthName(start, Date.now() >= Date.parse(range.to))}`} controls={button}>
+    <Panel
+      id="p-month"
+      title={`${titleOf(metric)} in ${monthName(start, Date.now() >= Date.parse(range.to))}`}
+      controls={button}
+    >
       <Asked of={sales.asked}>
         {hasGoal ? <Progress {...{ goal, view, catalogue }} /> : <p class="today-sum">{sales.text}</p>}
         <Ranked rows={rows.reverse().slice(0, hasGoal ? EARLIER - 1 : EARLIER)} />
