@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus/promhttp"
@@ -96,7 +97,7 @@ func (d *Deps) Features(s *route.Server) []route.Feature {
 		d.boards,
 		&monitors.Routes{Server: s, MonitorBook: d.MonitorBook, Ranges: d.Ranges, Figures: d.OpenFigures,
 			NotifiesIncidents: d.notifiesIncidents, Incidents: d.Incidents},
-		&incidents.Routes{Server: s, Incidents: d.Incidents},
+		&incidents.Routes{Server: s, Incidents: d.Incidents, HasMonitor: d.hasMonitor},
 
 		&checkout.Routes{Server: s, Checkout: d.Checkout},
 		&assessments.Routes{Server: s, Assessments: d.Assessments},
@@ -196,4 +197,12 @@ func (d *Deps) deadLetters(ctx context.Context) (int64, error) {
 	}
 	current, err := d.Status.Status(ctx)
 	return current.Dead, err
+}
+
+func (d *Deps) hasMonitor(id string) bool {
+	if d.MonitorBook == nil {
+		return false
+	}
+	book, _ := d.MonitorBook.Newest()
+	return slices.Contains(book.Document.IDs(), id)
 }
