@@ -217,7 +217,9 @@ export const history = at =>
       await page.clock.install()
       await mock(page, '**/v1/metrics/net_sales?*', async route => {
         scans++
-        await route.fulfill({ json: { ...(await (await route.fetch()).json()), warnings: ['Some are missing.'] } })
+        await route.fulfill({
+          json: { ...(await (await route.fetch()).json()), warnings: ['Some are missing.'], notes: [] },
+        })
       })
       await page.goto(shop.url + '/explore/net_sales?range=month&by=none')
       await shows(page, 'the warning', text('.metric-caveats'), 'Some are missing.')
