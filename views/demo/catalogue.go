@@ -2,6 +2,7 @@ package demo
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	"weir/topology/event"
@@ -86,7 +87,7 @@ var rates = func() map[string]event.Rate {
 
 type carrier struct {
 	name    string
-	transit time.Duration // of its fastest parcels. The slowest take three times as long
+	transit time.Duration // of its fastest parcels. The slowest take two and a half times as long
 }
 
 // countries has what differs between markets, besides their currency.
@@ -98,4 +99,19 @@ var countries = map[string]struct {
 	"DE": {0.19, []carrier{{"dhl", 20 * time.Hour}, {"dpd", 26 * time.Hour}, {"gls", 36 * time.Hour}}},
 	"GB": {0.2, []carrier{{"evri", 40 * time.Hour}, {"dpd", 28 * time.Hour}}},
 	"US": {0.08, []carrier{{"ups", 32 * time.Hour}, {"usps", 42 * time.Hour}, {"fedex", 28 * time.Hour}}},
+}
+
+// The parts of customers' user names. Neither length has a factor in common with the other, or with ten.
+var (
+	firstNames = strings.Fields(`anna ben chloe david emma felix grace hugo ines jonas kate leo marie noah olivia paul
+		rosa sam tom vera will yara zoe amir clara elias julia liam maya nina oscar`)
+	lastNames = strings.Fields(`martin weber smith dubois fischer jones moreau becker taylor laurent wagner brown simon
+		klein davis petit wolf wilson roux braun clark garcia lang lewis blanc koch walker silva khan young rossi novak
+		hall meyer evans costa chen`)
+)
+
+// userName returns a customer id that no other number gets, such as anna.weber212.
+func userName(number int64) string {
+	firsts, lasts := int64(len(firstNames)), int64(len(lastNames))
+	return fmt.Sprint(firstNames[number%firsts], ".", lastNames[number%lasts], number/(firsts*lasts))
 }

@@ -25,7 +25,7 @@ func TestBlockedAttemptsHaveNoEventsEvenAfterARestart(t *testing.T) {
 		asked[key], blocked[key] = true, len(asked)%2 == 0
 		return blocked[key]
 	}
-	end := noon.Add(3 * time.Minute)
+	end := noon.Add(8 * time.Minute)
 	b.run(t, dir, noon, end, -1)
 	b.isBlocked = nil
 	b.run(t, dir, end.Add(2*day), end.Add(2*day), -1)

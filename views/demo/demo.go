@@ -32,10 +32,13 @@ type state struct {
 	Created time.Time `json:"created,omitzero"`
 	// Inherited means the latter.
 	Inherited bool `json:"inherited,omitempty"`
-	// Since is when the present shop began to sell. Earlier versions, whose shops were different, don't save it.
+	// Since is when the present shop began to sell.
 	Since time.Time `json:"since,omitzero"`
-	// Marked is the Unix time up to which sales and campaigns have their marks.
-	Marked int64 `json:"marked,omitempty"`
+	// Steady tells the present shop from those of earlier versions.
+	Steady bool `json:"steady,omitempty"`
+	// Imports means that the older weeks come as an import. DaysLeft is how many of their days weir doesn't have yet.
+	Imports  bool  `json:"imports,omitempty"`
+	DaysLeft int64 `json:"days_left,omitempty"`
 	// Attacked and Decided are set once the first attack is staged, and once the past cases are decided.
 	Attacked bool `json:"attacked,omitempty"`
 	Decided  bool `json:"decided,omitempty"`
@@ -61,10 +64,11 @@ type Shop struct {
 
 // Demo is the response body of GET /v1/demo.
 type Demo struct {
-	Running  bool       `json:"running" doc:"false if the data folder has demo data, but the shop is turned off"`
-	CanStage bool       `json:"can_stage" doc:"false if the shop is turned off, or from an earlier version"`
-	Progress float64    `json:"progress" doc:"the share of the history that has been loaded, from 0 to 1. It never falls"`
-	Staged   []Scenario `json:"staged" doc:"the scenarios of the past hour, oldest first"`
+	Running      bool       `json:"running" doc:"false if the data folder has demo data, but the shop is turned off"`
+	CanStage     bool       `json:"can_stage" doc:"false if the shop is turned off, or from an earlier version"`
+	Progress     float64    `json:"progress" doc:"the share that has been loaded of the history that the shop needs to open, from 0 to 1. It never falls"`
+	CompleteFrom time.Time  `json:"complete_from,omitzero" doc:"set while older weeks are still loading. Once progress is 1, orders and payments are complete from this time on"`
+	Staged       []Scenario `json:"staged" doc:"the scenarios of the past hour, oldest first"`
 }
 
 // Open returns the demo shop of a data folder, or nil if it has none.
@@ -78,8 +82,8 @@ func Open(dir string) (*Shop, error) {
 	if s.state.Created.IsZero() {
 		s.state.inherit()
 	}
-	if s.state.Since.IsZero() { // the earlier shop's open orders get no more events
-		s.state.Since, s.state.Staged = s.state.Sent.Time().UTC(), nil
+	if !s.state.Steady { // the earlier shop's open orders get no more events
+		s.state.Since, s.state.Staged, s.state.Steady = s.state.Sent.Time().UTC(), nil, true
 	}
 	return s, nil
 }
@@ -94,7 +98,7 @@ func newState(created time.Time) state {
 	t := newTrade(created)
 	opened := time.Unix(t.opened, 0).UTC()
 	return state{Created: created, Opened: opened, Since: opened, Sent: event.UnixMilli(opened.UnixMilli()),
-		Accounts: true, Staged: []Scenario{{Scenario: campaign, From: time.Unix(t.sale, 0).UTC(), Until: created}}}
+		Accounts: true, Steady: true, Imports: true, DaysLeft: pastDays + 1 - int64(recent/day)}
 }
 
 // Opened returns the start of the shop's history.
@@ -124,13 +128,22 @@ func (s *Shop) Status(now time.Time) Demo {
 	d := Demo{Running: !s.Stopped, CanStage: !s.Stopped, Staged: []Scenario{}}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	d.Progress = s.progress
+	if d.Progress = s.progress; d.Running && s.state.DaysLeft > 0 {
+		d.CompleteFrom = s.state.Created.Add(-recent)
+	}
 	for _, staged := range s.state.Staged {
-		if staged.Scenario != campaign && !staged.From.After(now.Add(time.Second)) && staged.isRecent(now) {
+		if !staged.From.After(now.Add(time.Second)) && staged.isRecent(now) {
 			d.Staged = append(d.Staged, s.state.describe(staged))
 		}
 	}
 	return d
+}
+
+// IsLoading reports whether some of the shop's history is still to come.
+func (s *Shop) IsLoading() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return !s.Stopped && (s.progress < 1 || s.state.DaysLeft > 0)
 }
 
 // Stage starts a scenario with the next second, unless it is already running. If end is true, it ends it instead.

@@ -4,15 +4,16 @@
 // order after a restart. It sends only events: weir computes everything else, also for the past.
 //
 //	demo.go      the shop's saved state, and its status
-//	trade.go     when orders arrive, and from whom
-//	sale.go      weekly sales, and the campaign that runs while weir does
+//	trade.go     each second's orders, and who places them
+//	rhythm.go    when orders arrive, and the shop's time zone
 //	catalogue.go products, markets and carriers
 //	purchase.go  the events of one order
 //	fraud.go     who cheats the shop, and what its analysts decided in the past
 //	scenario.go  what visitors can stage
 //	checkout.go  asks weir before each payment, and stops blocked ones
 //	warehouse.go asks weir before each parcel, and cancels held orders
-//	run.go       loads the history, and sends events when they are due
+//	run.go       loads the recent days, and sends events when they are due
+//	older.go     imports the older weeks meanwhile
 //	earlier.go   goes on where the shop of an earlier version stopped
 //	routes.go    the feature and its routes
 package demo

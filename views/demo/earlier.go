@@ -10,8 +10,8 @@ import (
 	"weir/topology/event"
 )
 
-// Earlier versions had two other shops: a slow one, and then a busy one that sent its past as metric rows. Their data
-// folders keep all that they have, and go on with the present shop.
+// Earlier versions had other shops: a slow one, a busy one that sent its past as metric rows, and one with a campaign.
+// Their data folders keep all that they have, and go on with the present shop.
 
 // Retention is how long the busy shop kept its orders by default.
 //

@@ -1,6 +1,7 @@
 package demo
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"testing"
@@ -67,10 +68,10 @@ func TestFoldersOfEarlierVersionsGoOnWithThePresentShop(t *testing.T) {
 }
 
 // The shop before this one had other orders under the same scheme of ids, so none of its open orders may go on.
-func TestFolderOfTheGrowingShopGetsOnlyNewOrders(t *testing.T) {
+func TestFolderOfTheShopWithACampaignGetsOnlyNewOrders(t *testing.T) {
 	_, dir, b := openShop(t, `{"opened":"2026-03-10T01:00:00Z","sent":1779280200000,"accounts":true,
-		"created":"2026-05-19T12:30:00Z","attacked":true,"decided":true,
-		"staged":[{"scenario":"welcome","from":"2026-05-20T12:29:00Z","until":"2026-05-20T12:29:01Z"}]}`)
+		"created":"2026-05-19T12:30:00Z","since":"2026-03-10T01:00:00Z","marked":1779280000,"attacked":true,"decided":true,
+		"staged":[{"scenario":"campaign","from":"2026-05-20T12:29:00Z","until":"2026-05-20T12:29:01Z"}]}`)
 	b.run(t, dir, noon.Add(time.Minute), noon.Add(2*time.Minute), -1)
 	b.run(t, dir, noon.Add(2*day), noon.Add(2*day), -1)
 	s, err := Open(dir)
@@ -79,6 +80,9 @@ func TestFolderOfTheGrowingShopGetsOnlyNewOrders(t *testing.T) {
 		t.Errorf("got the state %+v", s.state)
 	}
 	firstID, shipped := newTrade(s.state.Created).orderID(noon.Unix(), byCustomer), 0
+	if lastID := fmt.Sprint("o-", 10_000_009+10*(noon.Unix()-s.Opened().Unix())); firstID <= lastID {
+		t.Errorf("the new orders begin at %s, but the earlier ones reach %s", firstID, lastID)
+	}
 	for _, e := range b.events {
 		if e.Type.HasOrder() && e.OrderID < firstID {
 			t.Fatalf("an earlier order got the event %+v", e)

@@ -22,34 +22,47 @@ func (t *trade) planFraud(d int64) {
 			at(start+int64(n)*pace, func(second int64) []event.Event { return happen(n, second) })
 		}
 	}
-	ring := func(start int64, orders int, how shipping) {
-		series(start, 7*minutes, orders, func(_ int, second int64) []event.Event { return t.ringOrder(start, second, how) })
+	ring := func(start int64, orders int) {
+		series(start, 7*minutes, orders, func(_ int, second int64) []event.Event {
+			return t.ringOrder(start, second, standard)
+		})
 	}
 	gifts := func(start int64) {
 		series(start, 20*minutes, 3, func(_ int, second int64) []event.Event { return t.buyGift(start, second) })
 	}
-	for half := range 2 {
-		at(t.placedAt(d, 50*half+r.IntN(50), 100), t.steal)
+	arrivals := t.arrivalsOn(d)
+	anyTime := func() int64 { return arrivals[r.IntN(len(arrivals)*9/10)] } // early enough to end within the day
+	for range 2 {
+		at(anyTime(), t.steal)
 	}
-	start := t.startOf(d) + 10*hours + r.Int64N(3*hours) // in the busy hours, where a few more orders are normal
-	switch {
-	case d == pastDays: // the visitor's first cases
+	if d == pastDays { // the visitor's first cases
 		gifts(t.created - 5*hours)
-		ring(t.created-3*hours, 9, standard)
+		ring(t.created-3*hours, 9)
 		at(t.created-100*minutes, t.takeOver)
-	case d%21 == 7:
-		ring(start, t.ringSize(start), express)
-	case d%7 == 0:
-		ring(start, t.ringSize(start), standard)
-	case d%7 == 2:
+		return
+	}
+	ring(anyTime(), 6+r.IntN(7))
+	switch start := anyTime(); d % 7 {
+	case 0, 4, 6:
+		series(start, 9*minutes, 4, func(_ int, second int64) []event.Event { return t.spend(start, second) })
+	case 1, 3:
+		at(start, t.takeOver)
+	case 2:
 		series(start, fraudPace, quickOrders, func(n int, second int64) []event.Event {
 			return t.testCards(start, n, second)
 		})
-	case d%7 == 3 || d%7 == 6:
-		at(start, t.takeOver)
-	case d%7 == 5:
+	default:
 		gifts(start)
 	}
+}
+
+// spend returns the events of one order of somebody who uses a stolen card as often as they can.
+func (t *trade) spend(start, second int64) []event.Event {
+	who := t.newPerson(bySpender, start)
+	who.method = "card"
+	p := t.newPurchase(second, bySpender, who)
+	p.put(resaleable[p.rand.IntN(len(resaleable))], 1)
+	return t.cheat(p, standard)
 }
 
 // steal returns the events of the fraud that the built-in rules miss: one order of something easy to resell, from a
@@ -170,6 +183,7 @@ type Decision struct {
 
 var reasons = map[buyer]string{
 	byThief:    "The bank confirms that the card was stolen.",
+	bySpender:  "The cardholder knows nothing of these orders.",
 	byTester:   "A bot that tries one card after another.",
 	byRing:     "One person with many accounts, for the welcome coupon.",
 	byIntruder: "We called the customer, who didn't place this order.",
@@ -180,9 +194,8 @@ var reasons = map[buyer]string{
 func (t *trade) decide(c Case) (Decision, bool) {
 	var buyers []buyer
 	for _, id := range c.Orders {
-		var number int64
-		if _, err := fmt.Sscanf(id, "o-%d", &number); err == nil {
-			buyers = append(buyers, buyer(number%10))
+		if by, ok := buyerOf(id); ok {
+			buyers = append(buyers, by)
 		}
 	}
 	if len(buyers) == 0 || c.Last.Unix() >= t.created-decidedBefore {

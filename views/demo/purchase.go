@@ -21,24 +21,15 @@ type person struct {
 	client          event.Client
 	channel, method string
 	card            event.Card
-	loyalty         float64 // the higher, the more often they come back
 }
 
 func hash(purpose string, n int64) uint64 {
 	return xxhash.Sum64String(purpose + strconv.FormatInt(n, 10))
 }
 
-// newPerson returns somebody whose first order is in a given second. Their number stays short, because it skips the
-// seconds of the history in which no such buyer can have come.
+// newPerson returns somebody whose first order is in a given second.
 func (t *trade) newPerson(by buyer, second int64) person {
-	const weeksBefore, perSale = 20, 2 * hours / beat
-	switch weeksLater, offset := t.inSale(second); {
-	case weeksLater >= 0:
-		return t.numbered(by, second, weeksBefore*perSale+second-t.sale)
-	case by == byVisitor:
-		return t.numbered(by, second, (weeksBefore+weeksLater)*perSale+offset/beat)
-	}
-	return t.numbered(by, second, (second-t.opened)/(5*minutes))
+	return t.numbered(by, second, second-t.opened)
 }
 
 // numbered is like newPerson, with a serial number that no other buyer of this kind has. All IP addresses are reserved
@@ -46,11 +37,11 @@ func (t *trade) newPerson(by buyer, second int64) person {
 func (t *trade) numbered(by buyer, second, serial int64) person {
 	r, number := t.random("person"+strconv.Itoa(int(by)), second), 10_000+10*serial+int64(by)
 	id := strconv.FormatInt(number, 10)
-	p := person{id: "c-" + id, since: second - 3*minutes - r.Int64N(25*minutes), email: "e-" + id,
+	p := person{id: userName(number), since: second - 3*minutes - r.Int64N(25*minutes), email: "e-" + id,
 		address: "a-" + id, channel: []string{"web", "web", "app"}[r.IntN(3)], method: "paypal",
 		client: event.Client{DeviceID: "d-" + id,
 			IP: fmt.Sprintf("198.%d.%d.%d", 18+r.IntN(2), r.IntN(256), 1+r.IntN(254))},
-		card: newCard(number), loyalty: math.Pow(r.Float64(), 2)}
+		card: newCard(number)}
 	where := 0
 	for x := r.Float64(); where < len(markets)-1 && x > markets[where].share; where++ {
 		x -= markets[where].share
@@ -58,10 +49,10 @@ func (t *trade) numbered(by buyer, second, serial int64) person {
 	if p.moveTo(&markets[where]); r.Float64() < p.cards {
 		p.method = "card"
 	}
-	if r.Float64() < 0.015 {
+	if r.Float64() < 0.002 {
 		p.card.Country = foreignCountry(r)
 	}
-	if guest := r.Float64(); by == byCustomer && guest < 0.07 || by == byVisitor && guest < 0.35 {
+	if by == byCustomer && r.Float64() < 0.07 {
 		p.id = ""
 	}
 	return p
@@ -98,13 +89,12 @@ type purchase struct {
 	second     int64
 	isNew      bool // it is the buyer's first order
 	attempt    int  // the number of the latest payment attempt
-	by         buyer
 	overlooked bool // the warehouse ships it days too late
 }
 
 func (t *trade) newPurchase(second int64, by buyer, who person) *purchase {
 	r := t.random("order"+strconv.Itoa(int(by)), second)
-	p := &purchase{second: second, by: by, isNew: second-who.since < hours/2, market: who.market, rand: r,
+	p := &purchase{second: second, isNew: second-who.since < hours/2, market: who.market, rand: r,
 		method: who.method, card: who.card, at: event.UnixMilli(second*1000 + r.Int64N(800)),
 		events: make([]event.Event, 0, 8)}
 	p.created = event.Event{Type: event.OrderCreated, OrderID: t.orderID(second, by), CustomerID: who.id,
@@ -164,8 +154,6 @@ func (p *purchase) browse() {
 		p.addToAccount(event.AccountLoginSucceeded, time.Millisecond, 200*time.Millisecond) // still in its second
 	}
 	switch {
-	case p.by == byVisitor && p.chance(0.6):
-		p.created.Coupon = "SALE20"
 	case p.isNew && p.chance(0.2):
 		p.created.Coupon = "WELCOME20"
 	case p.chance(0.06):
@@ -267,7 +255,7 @@ func (p *purchase) complete() []event.Event {
 	case p.overlooked:
 		p.ship(7*day, 10*day)
 	case !p.ship(5*time.Hour, 36*time.Hour):
-	case p.chance(0.0015):
+	case p.chance(0.0005):
 		p.dispute(p.pick(event.DisputeNotReceived, event.DisputeNotAsDescribed), 0.5)
 	default:
 		p.sendBack()
@@ -295,7 +283,7 @@ func (p *purchase) ship(low, high time.Duration) bool {
 		return false
 	}
 	parcel.Type = event.ShipmentDelivered
-	p.add(by.transit, 3*by.transit, parcel)
+	p.add(by.transit, 5*by.transit/2, parcel)
 	return true
 }
 

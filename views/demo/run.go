@@ -8,6 +8,8 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"weir/topology/event"
 	"weir/topology/metric"
 	"weir/topology/retry"
@@ -26,7 +28,8 @@ type Output struct {
 	// DecideCases, if set, offers each open case to decide, and makes the decisions that it returns. It reports whether
 	// it has made them all.
 	DecideCases func(ctx context.Context, decide func(Case) (Decision, bool)) bool
-	// Mark, if set, marks a moment on the charts. It may get a mark again.
+
+	// Deprecated: no shop has sales or campaigns to mark, so this is ignored.
 	Mark func(ctx context.Context, at time.Time, text string) error
 
 	// Deprecated: no shop sends metric rows, so these are ignored.
@@ -43,7 +46,7 @@ const (
 	// The progress when the history is sent, and when weir has processed it. The rest is for deciding past cases.
 	sentShare, processedShare = 0.3, 0.9
 	// keptFor is how long an order's events stay in memory. Later ones are generated again when they are due, because
-	// a campaign has a hundred thousand open orders.
+	// the shop has thousands of open orders.
 	keptFor = 2 * minutes
 )
 
@@ -60,10 +63,7 @@ func (s *Shop) Run(ctx context.Context, out Output) error {
 
 func (s *Shop) run(ctx context.Context, out Output, c clock) error {
 	now := c.now()
-	sellsUntil, err := s.keepSelling(now)
-	if err != nil {
-		return err
-	}
+	out = out.oneAtATime()
 	t, w := newTrade(s.snapshot().Created), s.newSender(out, now)
 	second, err := w.catchUp(ctx, t, now, c)
 	if err != nil || ctx.Err() != nil {
@@ -73,24 +73,41 @@ func (s *Shop) run(ctx context.Context, out Output, c clock) error {
 		return err
 	}
 	w.seen = math.MaxInt64 // also for the parcels that are due while a laptop sleeps
-	var deciding sync.WaitGroup
-	defer deciding.Wait()
-	ctx, stop := context.WithCancel(ctx)
-	defer stop()
-	deciding.Go(func() { s.decidePast(ctx, out) })
+	tasks, ctx := errgroup.WithContext(ctx)
+	tasks.Go(func() error {
+		s.decidePast(ctx, out)
+		return s.importOlder(ctx, out)
+	})
+	tasks.Go(func() error { return w.sell(ctx, t, second, c) })
+	return tasks.Wait()
+}
+
+// oneAtATime lets the import and the live shop share an output.
+func (out *Output) oneAtATime() Output {
+	var mu sync.Mutex
+	shared, send, flush := *out, out.Event, out.Flush
+	shared.Event = func(stream, key string, value []byte) error {
+		mu.Lock()
+		defer mu.Unlock()
+		return send(stream, key, value)
+	}
+	shared.Flush = func() error {
+		mu.Lock()
+		defer mu.Unlock()
+		return flush()
+	}
+	return shared
+}
+
+// sell sends each event when it is due, from a given second until ctx is cancelled.
+func (w *sender) sell(ctx context.Context, t *trade, second int64, c clock) error {
 	for ; ctx.Err() == nil; second++ {
 		if wait := time.Unix(second+1, 0).Sub(c.now()); wait > 0 && !c.pause(ctx, wait) {
 			break
 		}
-		if second >= sellsUntil {
-			if sellsUntil, err = s.keepSelling(c.now()); err != nil {
-				return err
-			}
-		}
-		if err := w.step(ctx, t, s.snapshot().Staged, second, c); err != nil {
+		if err := w.step(ctx, t, w.shop.snapshot().Staged, second, c); err != nil {
 			return err
 		}
-		s.markSales(ctx, out, time.Unix(second, 0))
 	}
 	return w.finish(second, c)
 }
@@ -99,7 +116,7 @@ func (s *Shop) run(ctx context.Context, out Output, c clock) error {
 func (w *sender) catchUp(ctx context.Context, t *trade, now time.Time, c clock) (int64, error) {
 	st := w.shop.snapshot()
 	second := max(t.opened, st.Since.Unix(), w.stopped.Add(-lifetime).Time().Unix()) // earlier orders are still open
-	for ; second < now.Unix(); second++ {
+	for second -= (second - t.opened) % days; second < now.Unix(); second++ {
 		if second%hours == 0 {
 			if w.shop.report(0, sentShare, w.stopped.Time(), time.Unix(second, 0), now); ctx.Err() != nil {
 				break
@@ -155,6 +172,9 @@ func (s *Shop) newSender(out Output, now time.Time) *sender {
 // plan notes the seconds in which a new order has events that earlier runs haven't sent.
 func (w *sender) plan(o order, staged []Scenario, placed int64) {
 	events := o(staged)
+	if st := w.shop.snapshot(); placed < st.Since.Unix() || st.canFollow(events) {
+		return
+	}
 	kept := func([]Scenario) []event.Event { return events }
 	previous := w.stopped.Time().Unix() - 1
 	for i := range events {

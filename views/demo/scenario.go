@@ -23,10 +23,9 @@ const (
 )
 
 var durations = map[string]time.Duration{
-	Outage:   15 * time.Minute,
-	Attack:   (quickOrders + 1) * fraudPace * time.Second,
-	Ring:     8 * fraudPace * time.Second,
-	campaign: campaignLead + campaignLease,
+	Outage: 15 * time.Minute,
+	Attack: (quickOrders + 1) * fraudPace * time.Second,
+	Ring:   8 * fraudPace * time.Second,
 }
 
 // Scenario is an outage, an attack or a ring. It affects the orders placed between From and Until.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"weir/topology/event"
+	"weir/topology/retry"
 )
 
 var noon = time.Date(2026, 5, 20, 12, 30, 0, 0, time.UTC)
@@ -23,9 +24,10 @@ type broker struct {
 	events map[string]event.Event // by id
 	resent int
 
-	isBlocked func(context.Context, string, []byte) bool
-	isHeld    func(context.Context, string) bool
-	mark      func(context.Context, time.Time, string) error
+	isBlocked   func(context.Context, string, []byte) bool
+	isHeld      func(context.Context, string) bool
+	decideCases func(context.Context, func(Case) (Decision, bool)) bool
+	take        func(*event.Event) // if set, it gets the events instead
 }
 
 var errCrashed = errors.New("crashed")
@@ -42,7 +44,7 @@ func (b *broker) run(t *testing.T, dir string, from, to time.Time, crashAfter in
 	defer stop()
 	parser := event.Canonical()
 	out := Output{Flush: func() error { return nil },
-		IsBlocked: b.isBlocked, IsHeld: b.isHeld, Mark: b.mark,
+		IsBlocked: b.isBlocked, IsHeld: b.isHeld, DecideCases: b.decideCases,
 		Event: func(_, _ string, value []byte) error {
 			if crashAfter--; crashAfter == -1 {
 				return errCrashed
@@ -51,13 +53,19 @@ func (b *broker) run(t *testing.T, dir string, from, to time.Time, crashAfter in
 			if err != nil {
 				return err
 			}
+			if b.take != nil {
+				b.take(e)
+				return nil
+			}
 			if _, ok := b.events[e.ID]; ok {
 				b.resent++
 			}
 			b.events[e.ID] = *e
 			return nil
 		}}
-	err = s.run(ctx, out, clock{func() time.Time { return from }, func(_ context.Context, d time.Duration) bool {
+	err = s.run(ctx, out, clock{func() time.Time { return from }, func(ctx context.Context, d time.Duration) bool {
+		for s.IsLoading() && retry.Pause(ctx, time.Millisecond) { // loading takes no time on this clock
+		}
 		if from = from.Add(d); from.After(to) {
 			stop()
 		}
@@ -68,11 +76,15 @@ func (b *broker) run(t *testing.T, dir string, from, to time.Time, crashAfter in
 	}
 }
 
-// createShop returns a new shop that has sent nothing yet.
+// createShop returns a new shop that has sent nothing yet. Its history is only a day.
 func createShop(t *testing.T) (*Shop, string, *broker) {
 	t.Helper()
 	dir := t.TempDir()
 	s, err := Create(dir, noon)
 	must(t, err)
+	must(t, s.update(func(st *state) {
+		st.Opened, st.Imports, st.DaysLeft = noon.Add(-day), false, 0
+		st.Since, st.Sent = st.Opened, event.UnixMilli(st.Opened.UnixMilli())
+	}))
 	return s, dir, &broker{events: map[string]event.Event{}}
 }

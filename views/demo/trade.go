@@ -1,37 +1,28 @@
 package demo
 
 import (
-	"math"
 	"math/rand/v2"
 	"slices"
-	"sort"
 	"strconv"
+	"strings"
 	"time"
 
 	"weir/topology/event"
 )
 
-// dailyOrders is the size of an ordinary day in the first week. The shop is busiest at the time of day when its data
-// folder was created, which gives yesterday's outage enough payments.
-const dailyOrders = 80
-
-// weekdays has the demand on each day of the week, from Sunday.
-var weekdays = [...]float64{1.12, 1.06, 1, 0.98, 0.98, 0.92, 0.94}
-
 const (
 	day      = 24 * time.Hour
-	pastDays = int64(70)
+	pastDays = int64(35)
 	// lifetime limits the time from an order's first event to its last.
 	lifetime = 45 * day
-	// peakAfter is the time from the shop's creation to the middle of its day.
-	peakAfter = 30 * minutes
+	// numbersPerDay is how many order numbers are set aside for each day, so that days can be made in any order.
+	numbersPerDay = 2000
 
 	// Times are in Unix seconds here.
 	minutes, hours, days int64 = 60, 60 * 60, 24 * 60 * 60
-	week                       = 7 * days
 
 	// pastOutageLasts is for how long card payments in France failed on the day before the shop's creation.
-	pastOutageLasts = 2 * time.Hour
+	pastOutageLasts = 40 * time.Minute
 )
 
 // order returns all events of one order, oldest first. They are the same on every call.
@@ -40,16 +31,16 @@ type order func(staged []Scenario) []event.Event
 // trade generates the shop's events. It isn't safe for concurrent use.
 type trade struct {
 	created, opened int64
-	sale, saleLasts int64 // of the weekly sale in which the shop was created
+	arrivals        map[int64][]int64 // by day
+	number          int64             // of the latest order
 	// agenda has what happens in each second of the day that ends at plannedTo.
 	agenda    map[int64][]order
 	plannedTo int64
 }
 
 func newTrade(created time.Time) *trade {
-	t := &trade{created: created.Unix(), opened: created.Unix() + peakAfter - days/2 - pastDays*days}
-	t.sale, t.saleLasts = saleAround(t.created)
-	return t
+	midnight := created.Unix() - (created.Unix()+hoursAhead(created.Unix())*hours)%days
+	return &trade{created: created.Unix(), opened: midnight - pastDays*days, arrivals: map[int64][]int64{}}
 }
 
 // random returns the same numbers for the same purpose and second. They don't depend on when the shop was created, so
@@ -58,43 +49,21 @@ func (t *trade) random(purpose string, second int64) *rand.Rand {
 	return rand.New(rand.NewPCG(hash(purpose, second-t.opened), 1))
 }
 
-// startOf returns the start of one of the shop's days. They count from 0, and begin when it is quietest.
+// startOf returns the start of one of the shop's days. They count from 0, and begin at its midnight.
 func (t *trade) startOf(d int64) int64 { return t.opened + d*days }
 
-func (t *trade) pastOutage() int64 { return t.created - days - 90*minutes }
+func (t *trade) pastOutage() int64 { return t.created - days - 70*minutes }
 
-// growth returns the shop's size compared with its first week. It changes by whole weeks, or weir would take the growth
-// for a difference between weekdays. It stops when the history ends.
-func (t *trade) growth(second int64) float64 {
-	return 1 + 0.015*float64(min(max((second-t.opened)/week, 0), pastDays/7-1))
-}
-
-// ordersOn returns the number of honest orders on a day, without those of sales and campaigns.
-func (t *trade) ordersOn(d int64) int {
-	noise := 0.96 + 0.08*t.random("demand", t.startOf(d)).Float64()
-	weekday := time.Unix(t.startOf(d)+days/2, 0).UTC().Weekday()
-	return int(dailyOrders * t.growth(t.startOf(d)) * weekdays[weekday] * noise)
-}
-
-// placedAt returns the second of one of a day's orders. Each has its own share of the day, because by pure chance one
-// hour in five would be outside its normal range.
-func (t *trade) placedAt(d int64, n, of int) int64 {
-	share := (float64(n) + t.random("time", t.startOf(d)+int64(n)).Float64()) / float64(of)
-	return t.startOf(d) + int64(sort.Search(int(days-1), func(second int) bool {
-		x := float64(second)/float64(hours) - 12
-		return 0.5+0.2*x/24+0.1*math.Erf(x/5)+0.3*math.Erf(x/1.7) >= share
-	}))
-}
-
-// ordersAt returns the orders that are placed in a given second. Seconds must not go back.
+// ordersAt returns the orders that are placed in a given second. To number them, it must get every second
+// since the start of a day.
 func (t *trade) ordersAt(second int64, staged []Scenario) []order {
 	if second >= t.plannedTo {
 		t.planDay((second - t.opened) / days)
 	}
 	orders := t.agenda[second]
-	if t.hasSaleOrder(second) || isStaged(staged, campaign, second) && t.hasCampaignOrder(second) {
+	if isStaged(staged, Outage, second) && t.hasVisitor(second) {
 		orders = append(orders, func(staged []Scenario) []event.Event {
-			return t.buy(t.newPurchase(second, byVisitor, t.visitorAt(second)), staged)
+			return t.buy(t.newPurchase(second, byVisitor, t.newPerson(byVisitor, second)), staged)
 		})
 	}
 	for i := range staged {
@@ -114,14 +83,36 @@ func (t *trade) ordersAt(second int64, staged []Scenario) []order {
 			orders = slices.Delete(orders, i, i+1)
 		}
 	}
+	for i := range orders {
+		t.number++
+		orders[i] = orders[i].withNumber(t.number)
+	}
 	return orders
+}
+
+func (o order) withNumber(number int64) order {
+	return func(staged []Scenario) []event.Event {
+		events := o(staged)
+		for i := range events {
+			if events[i].Type == event.OrderCreated {
+				events[i].Number = "#" + strconv.FormatInt(number, 10)
+			}
+		}
+		return events
+	}
+}
+
+// hasVisitor reports whether a staged outage brings an order of its own in a given second. It fills the shop up to its
+// peak, because at night no payment might fail for a quarter of an hour.
+func (t *trade) hasVisitor(second int64) bool {
+	return t.random("visitor", second).Float64()*float64(hours) < peak-t.rateAt(second)
 }
 
 // planDay replaces the agenda.
 func (t *trade) planDay(d int64) {
 	t.agenda, t.plannedTo = map[int64][]order{}, t.startOf(d+1)
-	for n, of := 0, t.ordersOn(d); n < of; n++ {
-		second := t.placedAt(d, n, of)
+	t.number = max(t.number, 10_000+d*numbersPerDay)
+	for n, second := range t.arrivalsOn(d) {
 		t.agenda[second] = []order{func(staged []Scenario) []event.Event {
 			p := t.newPurchase(second, byCustomer, t.customerAt(d, n, second))
 			p.overlooked = n == 0
@@ -132,28 +123,29 @@ func (t *trade) planDay(d int64) {
 }
 
 // customerAt returns who places a day's nth order: a new customer, or one whose first order was on an earlier day.
+// That was its nth too. Drawn at random, some would order often enough in a day to look like fraudsters.
 func (t *trade) customerAt(d int64, n int, second int64) person {
-	const daysBefore, perDay = 60, 200 // the first customers are older than the history
-	customer := func(d int64, n int, first int64) person {
-		return t.numbered(byCustomer, first, (daysBefore+d)*perDay+int64(n))
+	const daysBefore, tries = 20, 20 // the first customers are older than the history
+	customer := func(d, first int64) person {
+		return t.numbered(byCustomer, first, (daysBefore+d)*numbersPerDay+int64(n))
 	}
 	if t.isFirstOrder(second) {
-		return customer(d, n, second)
+		return customer(d, second)
 	}
 	r := t.random("returning", second)
-	for {
+	for range tries {
 		earlier := d - 2 - int64(r.ExpFloat64()*30)
-		of := t.ordersOn(earlier)
-		n := r.IntN(of)
-		if first := t.placedAt(earlier, n, of); earlier >= -daysBefore && t.isFirstOrder(first) {
-			if p := customer(earlier, n, first); r.Float64() < p.loyalty {
-				return p
-			}
+		if earlier < -daysBefore {
+			continue
+		}
+		if then := t.arrivalsOn(earlier); n < len(then) && t.isFirstOrder(then[n]) {
+			return customer(earlier, then[n])
 		}
 	}
+	return customer(d, second)
 }
 
-func (t *trade) isFirstOrder(second int64) bool { return t.random("first", second).Float64() < 0.6 }
+func (t *trade) isFirstOrder(second int64) bool { return t.random("first", second).Float64() < 0.7 }
 
 // buy returns the events of an honest order.
 func (t *trade) buy(p *purchase, staged []Scenario) []event.Event {
@@ -173,14 +165,23 @@ type buyer int64
 
 const (
 	byCustomer buyer = iota
-	byVisitor        // in a sale or a campaign
+	byVisitor        // in a staged outage
 	byGiftGiver
 	byThief // this one and those after it are fraudsters
 	byTester
 	byRing
 	byIntruder
+	bySpender
 )
 
+// orderID returns an id above all those that the shops of earlier versions have used until that second.
 func (t *trade) orderID(second int64, by buyer) string {
-	return "o-" + strconv.FormatInt(10_000_000+10*(second-t.opened)+int64(by), 10)
+	return "o-" + strconv.FormatInt(50_000_000+10*(second-t.opened)+int64(by), 10)
+}
+
+// buyerOf returns who placed an order, or false if it isn't one of the shop's.
+func buyerOf(orderID string) (buyer, bool) {
+	digits, isOurs := strings.CutPrefix(orderID, "o-")
+	number, err := strconv.ParseInt(digits, 10, 64)
+	return buyer(number % 10), isOurs && err == nil
 }

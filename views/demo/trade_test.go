@@ -33,7 +33,7 @@ func eventsBetween(st state, from, to time.Time) (all []event.Event) {
 	return all
 }
 
-// Scenarios overlap each other: the campaign, the first attack and a visitor's, an outage and a ring.
+// Scenarios overlap each other: the first attack and a visitor's, an outage and a ring.
 func TestOverlappingScenariosNeverRepeatAnEventID(t *testing.T) {
 	for delay := range 24 {
 		st, from := state{Created: noon}, noon.Add(time.Duration(delay)*time.Second)
@@ -41,7 +41,7 @@ func TestOverlappingScenariosNeverRepeatAnEventID(t *testing.T) {
 		ended := newScenario(Outage, noon)
 		ended.Until = from
 		st.Staged = append(st.Staged, ended, newScenario(Outage, from), newScenario(Ring, from),
-			newScenario(Attack, from), newScenario(campaign, noon))
+			newScenario(Attack, from))
 		seen := map[string]bool{}
 		for _, e := range eventsBetween(st, noon, noon.Add(3*time.Minute)) {
 			if seen[e.ID] {
@@ -61,7 +61,7 @@ func TestShopObeysHoldsAndLosesNoEventAcrossCrashesAndBreaks(t *testing.T) {
 		cards += strings.Count(string(body), "198.51.100.") / 2
 		return false
 	}
-	b.run(t, dir, noon, noon, 23_000)
+	b.run(t, dir, noon, noon, 5000)
 	b.run(t, dir, noon.Add(time.Minute), noon.Add(5*time.Minute), -1) // the first attack waits for the history
 	if cards != 2*quickOrders+lastCards {
 		t.Errorf("the checkout asked about %d of the attack's cards", cards)
@@ -100,7 +100,7 @@ func TestShopObeysHoldsAndLosesNoEventAcrossCrashesAndBreaks(t *testing.T) {
 		}
 		want++
 	}
-	if len(b.events) != want || b.resent > 2000 || len(held) < 9+5 {
+	if len(b.events) != want || b.resent > 5300 || len(held) < 9+5 {
 		t.Errorf("got %d events, want %d; %d were resent, and %d orders held", len(b.events), want, b.resent, len(held))
 	}
 }
@@ -192,9 +192,9 @@ func (w watcher) watch(staged []Scenario, from, to time.Time, every time.Duratio
 	}
 }
 
-// isFine fails the test if the shop has an incident, or is below normal.
+// isFine fails the test if the shop has an incident, or is outside its normal range.
 func (w watcher) isFine(at time.Time, r normal.Report) bool {
-	if r.State != normal.Normal || r.Orders < r.NormalOrders.Low {
+	if r.State != normal.Normal || r.Orders < r.NormalOrders.Low || r.Orders > r.NormalOrders.High {
 		w.t.Errorf("after %v: %s, %v orders, normal %.1f; %+v", at.Sub(w.shop.state.Created), r.State, r.Orders,
 			*r.NormalOrders, r.Incidents)
 		return false
@@ -202,11 +202,9 @@ func (w watcher) isFine(at time.Time, r normal.Report) bool {
 	return true
 }
 
-func running(from, to time.Time) Scenario { return Scenario{Scenario: campaign, From: from, Until: to} }
-
 func TestShopIsNormalExceptInItsOutages(t *testing.T) {
-	for n := range 7 { // each weekday, at different times of the day
-		created := noon.Add(time.Duration(n) * (day + 203*time.Minute))
+	for n := range 24 { // each hour of the day, on all weekdays
+		created := noon.Add(time.Duration(n) * (day + 61*time.Minute))
 		t.Run(created.Format("Mon 15:04"), func(t *testing.T) {
 			if n > 0 {
 				tier.Release(t)
@@ -226,22 +224,19 @@ func TestShopIsNormalExceptInItsOutages(t *testing.T) {
 				t.Errorf("the past has the incidents %v", ended)
 			}
 
-			// weir runs for a while, is stopped for the night, and then runs into the next day's busiest hours.
-			evening, morning, end := created.Add(4*time.Hour), created.Add(18*time.Hour), created.Add(30*time.Hour)
-			runs := []Scenario{running(created, evening), running(morning.Add(-campaignLead), end)}
-			w.watch(runs, created, evening, 10*time.Minute, func(at time.Time, r normal.Report) bool {
-				if at.Sub(created) <= 40*time.Minute && r.Orders > 4*r.NormalOrders.Mid {
-					t.Errorf("after %v: %v orders, normal %.1f", at.Sub(created), r.Orders, *r.NormalOrders)
-				}
-				return w.isFine(at, r)
+			// The shop sells the same whether weir runs or not, so the second period is also a restart on the next day.
+			for _, start := range []time.Time{created, created.Add(day)} {
+				w.watch(nil, start, start.Add(70*time.Minute), 5*time.Minute, w.isFine)
+			}
+			w.watch(nil, created, created.Add(30*time.Hour), 30*time.Minute, func(at time.Time, r normal.Report) bool {
+				return r.State == normal.Normal || w.isFine(at, r) // the few orders of a night's hour may be low by chance
 			})
-			w.watch(runs, morning, end, 10*time.Minute, w.isFine)
 
 			// Stage it in the busiest hour on some days, and in the quietest on others.
-			outage := newScenario(Outage, created.Add(time.Duration(n)*2*time.Hour+5*time.Minute+10*time.Second))
-			end = outage.Until.Add(6 * time.Minute)
+			outage := newScenario(Outage, created.Add(time.Duration(n%2*n)*time.Hour+5*time.Minute+10*time.Second))
+			end := outage.Until.Add(6 * time.Minute)
 			var last normal.Incident
-			w.watch([]Scenario{running(created, end), outage}, outage.From, end, time.Minute,
+			w.watch([]Scenario{outage}, outage.From, end, time.Minute,
 				func(at time.Time, r normal.Report) bool {
 					if len(r.Incidents) > 0 {
 						last = r.Incidents[0]
@@ -258,17 +253,4 @@ func TestShopIsNormalExceptInItsOutages(t *testing.T) {
 			}
 		})
 	}
-}
-
-// After a week, weir takes the campaign's pace for the usual one, and applies it to the history's steep days.
-func TestCampaignOfTwoWeeksOpensNoIncident(t *testing.T) {
-	tier.Release(t)
-	w, end := newWatcher(t, noon), noon.Add(14*day)
-	w.watch([]Scenario{running(noon, end)}, noon, end, time.Hour, func(at time.Time, r normal.Report) bool {
-		if r.State != normal.Normal {
-			t.Errorf("after %v: %s, %v orders, normal %.1f; %+v", at.Sub(noon), r.State, r.Orders, *r.NormalOrders,
-				r.Incidents)
-		}
-		return !t.Failed()
-	})
 }

@@ -43,7 +43,9 @@ func (k *checker) check(c *contents, at, now time.Time) (err error) {
 			k.detector, err = k.NewDetector(), fmt.Errorf("panic; please report it: %v\n%s", cause, debug.Stack())
 		}
 	}()
-	c.imports = k.Metrics.Progress().Imports
+	if k.IsDemoLoading == nil {
+		c.imports = k.Metrics.Progress().Imports
+	}
 	c.endImported(now)
 	src, release, err := query.Hold(k.Metrics)
 	if err != nil {

@@ -59,6 +59,7 @@ func (s *Service) checkRepeatedly(ctx context.Context, b *book, write func([]cha
 		now, before := s.cfg.Now(), b.snapshot()
 		after := before.clone()
 		m, ready := momentOf(s.cfg.Metrics.Progress(), now)
+		ready = ready && (s.cfg.IsDemoLoading == nil || !s.cfg.IsDemoLoading())
 		wait := s.cfg.Every
 		// Lag is only measured every 2 s, so an import that has just begun can look finished once.
 		if ready && (m.live || wasReady) {

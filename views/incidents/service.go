@@ -33,6 +33,9 @@ type Config struct {
 	// Past is a period of history that is checked step by step, unless a check has already been later. It may be empty.
 	// Otherwise weir checks only once it has caught up, and doesn't find the incidents that are over by then.
 	Past Period
+	// IsDemoLoading is set in the demo shop. Checks wait while it returns true, because half a history would teach a
+	// wrong normal. The demo's import matches its live events, so it excuses no incident.
+	IsDemoLoading func() bool
 	// NewDetector is called when this server becomes the publisher. Only the publisher spends memory on a detector.
 	NewDetector func() Detector
 	Logger      *slog.Logger

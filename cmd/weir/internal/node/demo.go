@@ -25,9 +25,6 @@ import (
 // demoIdle keeps the demo's quiet topics from holding event time back. One producer writes them all, in order.
 const demoIdle = 3 * time.Second
 
-// How long the demo keeps orders and their facts by default. It sells all day, and runs on laptops.
-const demoOrders, demoFacts = 90 * 24 * time.Hour, 120 * 24 * time.Hour
-
 // openDemo opens the data folder's demo shop, if it has one. A new folder gets one unless a setting disables it.
 func (n *Node) openDemo(now time.Time) (err error) {
 	if n.demo, err = demo.Open(n.DataDir); err != nil {
@@ -61,8 +58,8 @@ func (n *Node) openDemo(now time.Time) (err error) {
 	if n.runsDemo() && n.Shop.Name == "" {
 		n.Shop.Name = "Demo shop"
 	}
-	if n.demo.IsOriginal() && !n.IsGiven("orders.retention") && !n.IsGiven("facts.retention") {
-		n.Orders.Retention, n.Facts.Retention = demoOrders, demoFacts
+	if n.demo.IsOriginal() && !n.IsGiven("shop.time_zone") {
+		n.Shop.TimeZone = n.demo.TimeZone()
 	}
 	if n.demo.IsLegacy() { // its metrics have no base currency
 		return nil
@@ -122,10 +119,12 @@ func (n *Node) runDemo(ctx context.Context) error {
 	}
 	sink.IsHistory = true // after a break, the demo sends what it has missed
 	out := demo.Output{Event: sink.Send, Flush: sink.Flush, IsBlocked: n.isBlocked, IsHeld: holdChecker(server),
-		Mark: server.Mark, DecideCases: server.DecideCases, Await: func(ctx context.Context, reached func(time.Time)) {
-			server.AwaitEvents(ctx, reached)
-			limitHeap(demoMemory)
-		}}
+		DecideCases: server.DecideCases, Await: server.AwaitEvents}
+	go func() {
+		for n.demo.IsLoading() && retry.Pause(ctx, time.Second) {
+		}
+		limitHeap(demoMemory)
+	}()
 	return cmp.Or(n.demo.Run(ctx, out), sink.Close())
 }
 

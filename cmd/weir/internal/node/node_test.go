@@ -40,7 +40,7 @@ func openDemoIn(t *testing.T, dir, config string) (*Node, error) {
 	}
 	a := New(&env.Env{Loaded: loaded, Logger: slog.New(slog.DiscardHandler)}, nil, nil)
 	a.DataDir = dir
-	return a, a.openDemo(time.Now())
+	return a, a.openDemo(time.Date(2026, 5, 20, 12, 0, 0, 0, time.UTC))
 }
 
 func TestDemoDataIsRefusedOrLabelled(t *testing.T) {
@@ -52,9 +52,9 @@ func TestDemoDataIsRefusedOrLabelled(t *testing.T) {
 	if a, err := openDemoIn(t, dir, "{}"); err != nil || !a.runsDemo() {
 		t.Fatalf("a new folder got no demo: %v", err)
 	}
-	for config, want := range map[string]time.Duration{"{}": demoOrders, "orders: {retention: 1000h}": 1000 * time.Hour} {
-		if a, err := openDemoIn(t, dir, config); err != nil || a.Orders.Retention != want {
-			t.Errorf("with %s, the demo keeps orders for %v: %v", config, a.Orders.Retention, err)
+	for config, want := range map[string]string{"{}": "Etc/GMT-8", "shop: {time_zone: Europe/Paris}": "Europe/Paris"} {
+		if a, err := openDemoIn(t, dir, config); err != nil || a.Shop.TimeZone != want {
+			t.Errorf("with %s, the demo's time zone is %s: %v", config, a.Shop.TimeZone, err)
 		}
 	}
 	if _, err := openDemoIn(t, dir, own); err == nil || !strings.Contains(err.Error(), "--data my-shop") {

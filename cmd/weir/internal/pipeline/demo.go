@@ -15,7 +15,6 @@ import (
 	"weir/topology/retry"
 	"weir/topology/table"
 	"weir/views/demo"
-	"weir/views/incidents"
 	"weir/views/query"
 	"weir/views/queue"
 	"weir/views/triage"
@@ -33,20 +32,13 @@ func (s *Server) AwaitEvents(ctx context.Context, reached func(time.Time)) {
 	judged, done := context.WithCancel(ctx)
 	go func() {
 		defer done()
-		_ = s.parts.status.Await(judged) // without it, the shop only goes live too early
+		// If these fail, the shop only goes on too early.
+		_ = s.parts.status.Await(judged)
+		_ = s.parts.status.AwaitCopyOfMetrics(judged)
 	}()
-	for retry.Pause(ctx, demoPoll) {
-		counted := s.parts.served.Metrics.Progress().Watermark // Await doesn't wait for metrics
-		reached(counted.Time())
-		if judged.Err() != nil && counted.Add(time.Hour) >= s.parts.tables.Orders.Progress().Watermark {
-			return
-		}
+	for retry.Pause(judged, demoPoll) {
+		reached(s.parts.served.Metrics.Progress().Watermark.Time())
 	}
-}
-
-// Mark implements demo.Output.Mark.
-func (s *Server) Mark(ctx context.Context, at time.Time, text string) error {
-	return s.parts.served.Incidents.AddMark(ctx, &incidents.Mark{Time: at, Text: text, Author: "Demo owner"})
 }
 
 // DecideCases implements demo.Output.DecideCases. The decisions take the same way as those on the dashboard, but are

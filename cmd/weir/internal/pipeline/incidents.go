@@ -15,12 +15,17 @@ func (w *wiring) newIncidents(problems func() ([]incidents.Problem, bool)) *inci
 	w.tasks.Add("monitors on facts", watcher.Run)
 	settings := normal.Settings{FalseAlarms: cfg.Monitors.FalseAlarms, Least: float64(cfg.Monitors.Least)}
 	var past incidents.Period
+	var isDemoLoading func() bool
+	if deps.Demo {
+		isDemoLoading = deps.DemoShop.IsLoading
+	}
 	if deps.DemoShop != nil {
 		past.From, past.To = deps.DemoShop.PastIncident()
 	}
 	service := incidents.New(incidents.Config{Kafka: cfg.Kafka, Topic: cfg.IncidentsTopic(),
 		Events: cfg.IncidentEventsTopic(), Catalogue: served.Catalogue, Metrics: served.Metrics, Logger: deps.Logger,
 		Every: cfg.Monitors.Interval, Session: cfg.SessionTimeout, Ranges: served.Ranges, Past: past, Problems: problems,
+		IsDemoLoading: isDemoLoading,
 		Monitors: func() []incidents.Monitor {
 			if served.MonitorBook == nil {
 				return nil
