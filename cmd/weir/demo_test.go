@@ -32,6 +32,8 @@ func TestDemoShowsEveryFeatureAndLoadsOnlyOnce(t *testing.T) {
 		}
 		return strings.TrimPrefix(fmt.Sprint(shop.Progress), "1")
 	})
+	t.Logf("opening took %.1f s of CPU", first.gauge("process_cpu_seconds_total"))
+	first.awaitAnswer("", "/v1/demo", `"progress":1,"staged"`) // the older weeks are there too
 	t.Logf("loading took %.1f s of CPU", first.gauge("process_cpu_seconds_total"))
 	first.checkDemoPast()
 	first.checkDemoScenarios()
@@ -68,7 +70,7 @@ func (r *running) checkDemoPast() {
 	}
 	open, fraud, good := r.totalOf("/v1/cases?status=open"), r.totalOf("/v1/cases?status=confirmed"),
 		r.totalOf("/v1/cases?status=false_positive")
-	if open > 8 || fraud < 25 || good < 8 {
+	if open > 8 || fraud < 25 || good < 5 {
 		t.Errorf("%d cases are open, %d confirmed and %d cleared", open, fraud, good)
 	}
 	r.eventually("the weekly report is empty", func() string {
@@ -89,7 +91,7 @@ func (r *running) checkDemoPast() {
 	if all := ledger.All; minor(all.Stopped.Amount) <= minor(all.Flagged.Amount)+minor(all.Missed.Amount) {
 		t.Errorf("more fraud got through than was stopped: %+v", all)
 	}
-	r.awaitAnswer("", "/v1/marks", `Weekly sale.*Ad campaign begins`)
+	r.awaitAnswer("", "/v1/goals", `"metric":"total_sales"`)
 	r.eventually("the metric and the list disagree", func() string {
 		counted := r.awaitAnswer("", "/v1/metrics/orders?window=all&from=now-100d", `"count":(\d{5})`)
 		if listed := fmt.Sprint(r.totalOf("/v1/orders?metric=orders&from=now-100d&limit=1")); listed != counted {

@@ -25,7 +25,7 @@ func newUp(sys system) *cobra.Command {
 		Short: "Run everything in one process, with an embedded Kafka broker",
 		Long: long(`Runs everything in one process: a Kafka broker, the processor groups, the dashboard and HTTP API,
 and an event generator. Any Kafka client can send events to it.`,
-			`A new data folder gets a demo shop with ten weeks of orders, disputes and decided cases, which keeps
+			`A new data folder gets a demo shop with five weeks of orders, disputes and decided cases, which keeps
 selling. There is no demo shop if you pass --generate, or configure the generator, sources or
 webhooks. For your own shop, use a new data folder.`,
 			`It is meant for trials, development and small shops. Data survives restarts and crashes.`),

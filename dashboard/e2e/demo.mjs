@@ -10,7 +10,7 @@ import { accessible, chip, close, fits, open, shows, text } from './browser.mjs'
 import { until } from './shop.mjs'
 import { verdictToOrders } from './today.mjs'
 
-const LOADING_MS = 180_000 // the history takes about 15 s of CPU time, which a busy machine stretches
+const LOADING_MS = 480_000 // the history takes over a minute of CPU time, which a busy machine stretches
 
 /** Starts weir up in a folder, and returns its address and a function that stops it. */
 export async function up(t, folder, ...flags) {
@@ -26,6 +26,12 @@ export async function up(t, folder, ...flags) {
     return [address, address ?? output]
   })
   return { url, stop: () => weir.kill('SIGTERM') && exited }
+}
+
+/** Chooses an item from the banner's menu. */
+export async function simulate(page, name) {
+  await page.getByRole('button', { name: 'Simulate' }).click()
+  await page.getByRole('menuitem', { name }).click()
 }
 
 /** Adds an outage that began ten minutes ago to a stopped demo, so that the test needn't wait for it. */
@@ -48,7 +54,7 @@ export function demo(at) {
     const get = async path => (await fetch(url + path)).json()
 
     let page = await open(at().browser, url + '/overview')
-    await shows(page, 'the progress', chip, /^Loading history, \d+%$/)
+    await shows(page, 'the progress', chip, /^Loading· \d+%$/)
     assert.equal(await page.locator('.strip.warn').count(), 0)
     let badge = 0
     await until('the history is sent', async () => {
@@ -70,8 +76,8 @@ export function demo(at) {
 
     const orders = async () => (await get('/v1/metrics/orders?window=all&from=now-90d')).series[0].points[0].count
     const before = await orders()
-    assert.ok(before > 10_000, `${before} orders in ten weeks`)
-    await page.click('.demo button:has-text("Stage a ring")')
+    assert.ok(before > 45_000, `${before} orders in five weeks`)
+    await simulate(page, 'Coupon abuse')
     await shows(page, 'the note', text('.demo [role=status]'), /^New accounts share.*See the case$/)
     const ring = (await get('/v1/demo')).staged.find(s => s.scenario === 'ring')
     assert.equal(await page.getAttribute('.demo [role=status] a', 'href'), '/cases/' + ring.case)
@@ -81,7 +87,7 @@ export function demo(at) {
     await page.goto(url + '/connect')
     await shows(page, 'the providers', text('.connect-providers'), /my-shop.*WooCommerce.*Shopify.*Stripe/)
     await page.goto(url + '/inbox')
-    await shows(page, 'the card tester', text('.cases-scroll'), /198\.51\.100\.\d+c-\d+/)
+    await shows(page, 'the card tester', text('.cases-scroll'), /198\.51\.100\.\d+[a-z]+\.[a-z]+\d+/)
     await page.goto(url + '/?wall=1')
     await shows(page, 'the wall', text('.wall .head'), /Demo data.*Live/)
     await shows(page, 'the outage on the wall', text('.today-caption h2'), 'Payment success rate: Card')
@@ -89,22 +95,18 @@ export function demo(at) {
     await shows(page, 'that the wall fits', 'document.documentElement.scrollHeight <= innerHeight', true)
     assert.deepEqual(await accessible(page, 'the wall'), [])
     await verdictToOrders(page, url)
-    await page.click('.demo button:has-text("End the outage")')
-    await shows(page, 'the button', text('.demo button'), 'Stage an outage')
+    await simulate(page, 'End the outage')
     await page.setViewportSize({ width: 390, height: 844 })
-    await shows(page, 'that the buttons share a line with the label',
-      `new Set([...document.querySelectorAll('.demo > :is(:first-child, button)')].map(e => e.offsetTop)).size`, 1)
-    // What is clipped for a phone still counts as text, so this looks only at the buttons' own words.
-    await shows(page, 'the buttons’ words', `[...document.querySelectorAll('.demo button > span')].map(b =>
-      [...b.childNodes].filter(n => n.nodeType === Node.TEXT_NODE).map(n => n.data).join('')).join()`,
-      'Stage outage,Stage attack,Stage ring')
+    await page.getByRole('button', { name: 'Simulate' }).click()
+    await shows(page, 'the menu', `[...document.querySelectorAll('.demo [role=menuitem]')].map(e => e.innerText).join()`,
+      'A payment outage,Someone testing stolen cards,Coupon abuse')
     await fits(page, 'the banner')
     await close(page)
     await stop()
 
     const stopped = await up(t, folder, '--generate', '0')
     page = await open(at().browser, stopped.url + '/overview')
-    await shows(page, 'the label', text('.demo'), /^Demo data\. This data folder still has invented orders/)
+    await shows(page, 'the label', text('.demo'), /^Demo data\. For your shop, run weir up .* my-shop$/)
     await close(page)
     await stopped.stop()
   })

@@ -6,15 +6,15 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { crc32 } from 'node:zlib'
 import { launch, open } from './browser.mjs'
-import { up } from './demo.mjs'
+import { simulate, up } from './demo.mjs'
 import { drawn } from './pages.mjs'
 import { until } from './shop.mjs'
 
 const SIZE = { width: 1440, height: 900 }
 const MAX_BYTES = 1_500_000
 const WAIT_MS = 300_000
-// The picture plays twice as fast as the shop.
-const EVERY_MS = 2000, SHOWN_MS = 1000
+// The picture plays five times as fast as the shop.
+const EVERY_MS = 5000, SHOWN_MS = 1000
 
 /** Runs in a page. Returns the screenshots as PNGs in which the pixels that haven't changed are transparent. */
 async function changesIn({ shots, width, height }) {
@@ -70,8 +70,10 @@ const file = process.argv[2], folder = mkdtempSync(join(tmpdir(), 'weir-picture-
 const { url, stop } = await up({ after: kill => process.once('exit', kill) }, folder)
 process.once('exit', () => rmSync(folder, { recursive: true, force: true }))
 const get = async path => (await fetch(url + path)).json()
-await until('the history is loaded', async () => (await get('/v1/demo')).progress === 1, WAIT_MS)
+// There is no verdict until all of the history is loaded.
 await until('the verdict', async () => (await get('/v1/incidents')).state === 'normal', WAIT_MS)
+await until('the first attack has left the banner', async () =>
+  (await get('/v1/demo')).staged.every(s => Date.now() - Date.parse(s.until) > 60_000), WAIT_MS)
 const browser = await launch(), page = await open(browser, url, SIZE), shots = []
 async function record(frames) {
   for (let i = 0; i < frames; i++) {
@@ -81,10 +83,10 @@ async function record(frames) {
 }
 await drawn(page)
 await record(9)
-await page.click('.demo button:has-text("Stage an outage")')
+await simulate(page, 'A payment outage')
 await page.mouse.move(0, 0)
 await until('the incident', async () => (await get('/v1/incidents')).incidents.length > 0, WAIT_MS)
-await sleep(2 * EVERY_MS)
+await sleep(EVERY_MS)
 await record(4)
 
 const frames = await (await browser.newPage()).evaluate(changesIn, { shots, ...SIZE })

@@ -23,7 +23,7 @@ func (t *trade) planFraud(d int64) {
 		}
 	}
 	ring := func(start int64, orders int) {
-		series(start, 7*minutes, orders, func(_ int, second int64) []event.Event {
+		series(start, 14*minutes, orders, func(_ int, second int64) []event.Event {
 			return t.ringOrder(start, second, standard)
 		})
 	}
@@ -31,7 +31,7 @@ func (t *trade) planFraud(d int64) {
 		series(start, 20*minutes, 3, func(_ int, second int64) []event.Event { return t.buyGift(start, second) })
 	}
 	arrivals := t.arrivalsOn(d)
-	anyTime := func() int64 { return arrivals[r.IntN(len(arrivals)*9/10)] } // early enough to end within the day
+	anyTime := func() int64 { return arrivals[r.IntN(len(arrivals)*2/3)] } // early enough to end within the day
 	for range 2 {
 		at(anyTime(), t.steal)
 	}
@@ -41,17 +41,19 @@ func (t *trade) planFraud(d int64) {
 		at(t.created-100*minutes, t.takeOver)
 		return
 	}
-	ring(anyTime(), 6+r.IntN(7))
+	if d%2 == 1 {
+		ring(anyTime(), 12+r.IntN(5))
+	}
 	switch start := anyTime(); d % 7 {
-	case 0, 4, 6:
-		series(start, 9*minutes, 4, func(_ int, second int64) []event.Event { return t.spend(start, second) })
-	case 1, 3:
+	case 0, 4:
+		series(start, 15*minutes, 5, func(_ int, second int64) []event.Event { return t.spend(start, second) })
+	case 3, 6:
 		at(start, t.takeOver)
 	case 2:
 		series(start, fraudPace, quickOrders, func(n int, second int64) []event.Event {
 			return t.testCards(start, n, second)
 		})
-	default:
+	case 5:
 		gifts(start)
 	}
 }
@@ -61,7 +63,7 @@ func (t *trade) spend(start, second int64) []event.Event {
 	who := t.newPerson(bySpender, start)
 	who.method = "card"
 	p := t.newPurchase(second, bySpender, who)
-	p.put(resaleable[p.rand.IntN(len(resaleable))], 1)
+	p.put(resaleable[p.rand.IntN(len(resaleable))], 2)
 	return t.cheat(p, standard)
 }
 

@@ -6,9 +6,11 @@ import (
 	"time"
 
 	"weir/topology/event"
+	"weir/topology/testkit/tier"
 )
 
 func TestRecentDaysComeFirstAndOlderOnesSurviveCrashes(t *testing.T) {
+	tier.Sequential(t)
 	s, dir, b := createShop(t)
 	must(t, s.update(func(st *state) { *st = newState(noon) }))
 	isImported := map[string]bool{} // by event id

@@ -254,7 +254,7 @@ func (p *purchase) complete() []event.Event {
 		p.cancel(10*time.Minute, 3*time.Hour, p.pick("customer_request", "customer_request", "out_of_stock"))
 	case p.overlooked:
 		p.ship(7*day, 10*day)
-	case !p.ship(5*time.Hour, 36*time.Hour):
+	case !p.ship(3*time.Hour, 24*time.Hour):
 	case p.chance(0.0005):
 		p.dispute(p.pick(event.DisputeNotReceived, event.DisputeNotAsDescribed), 0.5)
 	default:

@@ -2,14 +2,21 @@ package demo
 
 import (
 	"fmt"
+	"slices"
 	"time"
 )
 
 // hourly has the orders per hour of an ordinary day, in the middle of each hour of the shop's time.
-var hourly = [24]float64{20, 11, 7, 6, 6, 8, 14, 24, 34, 42, 48, 56, 70, 66, 54, 52, 58, 80, 140, peak, peak, 140, 68, 36}
+var hourly = [24]float64{
+	20, 11, 7, 6, 6, 8, 14, 24, 34, 42, 48, 56,
+	70, 66, 54, 52, 58, 80, 140, peak, peak, 140, 68, 36,
+}
 
 // peak is the orders per hour between 19:30 and 20:30.
-const peak = 230
+const peak = 240
+
+// monthlyGoal is a little less than the sales of 30 days.
+const monthlyGoal = 5_000_000
 
 // weekdays has the demand on each day of the week, from Sunday.
 var weekdays = [...]float64{1.16, 1.08, 1, 0.98, 0.96, 0.9, 0.92}
@@ -37,23 +44,25 @@ func (t *trade) rateAt(second int64) float64 {
 	return before + (after-before)*float64(since%hours)/float64(hours)
 }
 
-// arrivalsOn returns the seconds of a day's honest orders. Each gap is the mean of several random ones, because by pure
-// chance one hour in five would be outside its normal range.
+// arrivalsOn returns the seconds of a day's honest orders. Each comes a random time after its even turn, because by
+// pure chance one hour in five would be outside its normal range.
 func (t *trade) arrivalsOn(d int64) []int64 {
-	const draws = 4
+	const mostTurnsLate = 2.5
 	if t.arrivals[d] != nil {
 		return t.arrivals[d]
 	}
 	r := t.random("arrivals", t.startOf(d))
 	weekday := time.Unix(t.startOf(d)+hoursAhead(t.created)*hours, 0).UTC().Weekday()
-	demand := weekdays[weekday] * (0.99 + 0.02*r.Float64())
-	for second := t.startOf(d) + r.Int64N(2*minutes); second < t.startOf(d+1); {
-		t.arrivals[d] = append(t.arrivals[d], second)
-		var gap float64
-		for range draws {
-			gap += r.ExpFloat64() / draws
+	demand := weekdays[weekday] * (0.98 + 0.04*r.Float64())
+	var seconds []int64
+	for turn := float64(t.startOf(d)); turn < float64(t.startOf(d+1)); {
+		gap := float64(hours) / (demand * t.rateAt(int64(turn)))
+		if second := int64(turn + mostTurnsLate*gap*r.Float64()); second < t.startOf(d+1) {
+			seconds = append(seconds, second)
 		}
-		second += max(1, int64(0.5+gap*float64(hours)/(demand*t.rateAt(second))))
+		turn += gap
 	}
+	slices.Sort(seconds)
+	t.arrivals[d] = slices.Compact(seconds)
 	return t.arrivals[d]
 }

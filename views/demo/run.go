@@ -28,6 +28,8 @@ type Output struct {
 	// DecideCases, if set, offers each open case to decide, and makes the decisions that it returns. It reports whether
 	// it has made them all.
 	DecideCases func(ctx context.Context, decide func(Case) (Decision, bool)) bool
+	// SetGoal, if set, sets the monthly goal for sales, in BaseCurrency.
+	SetGoal func(ctx context.Context, sales float64)
 
 	// Deprecated: no shop has sales or campaigns to mark, so this is ignored.
 	Mark func(ctx context.Context, at time.Time, text string) error
@@ -68,6 +70,9 @@ func (s *Shop) run(ctx context.Context, out Output, c clock) error {
 	second, err := w.catchUp(ctx, t, now, c)
 	if err != nil || ctx.Err() != nil {
 		return err
+	}
+	if !s.snapshot().Attacked && out.SetGoal != nil { // only once, because visitors may change it
+		out.SetGoal(ctx, monthlyGoal)
 	}
 	if err := s.update(func(st *state) { st.greet(c.now()) }); err != nil {
 		return err

@@ -61,9 +61,12 @@ func (t *trade) ordersAt(second int64, staged []Scenario) []order {
 		t.planDay((second - t.opened) / days)
 	}
 	orders := t.agenda[second]
-	if isStaged(staged, Outage, second) && t.hasVisitor(second) {
+	if slices.ContainsFunc(staged, func(s Scenario) bool { return t.bringsVisitor(s, second) }) {
 		orders = append(orders, func(staged []Scenario) []event.Event {
-			return t.buy(t.newPurchase(second, byVisitor, t.newPerson(byVisitor, second)), staged)
+			who := t.newPerson(byVisitor, second)
+			who.method = "card"
+			who.moveTo(&markets[second%int64(len(markets))])
+			return t.buy(t.newPurchase(second, byVisitor, who), staged)
 		})
 	}
 	for i := range staged {
@@ -102,9 +105,17 @@ func (o order) withNumber(number int64) order {
 	}
 }
 
-// hasVisitor reports whether a staged outage brings an order of its own in a given second. It fills the shop up to its
-// peak, because at night no payment might fail for a quarter of an hour.
-func (t *trade) hasVisitor(second int64) bool {
+// bringsVisitor reports whether a scenario is an outage that brings an order of its own in a given second. A few come
+// at once, from each market in turn, so that nobody has to wait for the incident. Later ones only fill the shop up to
+// its peak, until weir has seen payments work again. At night, that would otherwise take hours.
+func (t *trade) bringsVisitor(s Scenario, second int64) bool {
+	const firstFor, firstPace, linger = 1 * minutes, 5, 5 * minutes
+	switch since := second - s.From.Unix(); {
+	case s.Scenario != Outage || since < 0 || second >= s.Until.Unix()+linger:
+		return false
+	case since < firstFor:
+		return since%firstPace == 0
+	}
 	return t.random("visitor", second).Float64()*float64(hours) < peak-t.rateAt(second)
 }
 
@@ -115,7 +126,7 @@ func (t *trade) planDay(d int64) {
 	for n, second := range t.arrivalsOn(d) {
 		t.agenda[second] = []order{func(staged []Scenario) []event.Event {
 			p := t.newPurchase(second, byCustomer, t.customerAt(d, n, second))
-			p.overlooked = n == 0
+			p.overlooked = n == 300
 			return t.buy(p, staged)
 		}}
 	}

@@ -3,14 +3,13 @@ import { computed, signal } from '@preact/signals'
 import { useEffect, useState } from 'preact/hooks'
 import type * as api from 'weir/api'
 import { ask, useLive } from '../api.js'
-import { day } from '../format.js'
 import { Fragment, h } from '../html.js'
 import { reportLoaded } from '../live.js'
-import { catalogue, fresh } from '../store.js'
+import { catalogue } from '../store.js'
 import { hasRole } from '../session.js'
+import { Menu } from './menu.js'
 
-// Each scenario's article, which a phone hides.
-const ARTICLES = { outage: 'an', attack: 'an', ring: 'a' }
+const SCENARIOS = { outage: 'A payment outage', attack: 'Someone testing stolen cards', ring: 'Coupon abuse' }
 
 // An attack or a ring is over within seconds, so its note stays a while longer.
 const LINGER_MS = 60_000
@@ -19,12 +18,6 @@ const hasLoaded = signal(false)
 
 /** Whether the demo's history may still be loading. Until it has, its old cases look as if they needed a decision. */
 export const isDemoLoading = computed(() => !!catalogue.value?.overview.demo && !hasLoaded.value)
-
-/** Says how far weir has got with the history. It is separate because freshness changes twice a second. */
-function Reached() {
-  const reached = Date.parse((fresh.value as { meta?: api.Meta }).meta?.watermark ?? '')
-  return <>weir is counting an invented shop’s past{reached > 0 && `, and has reached ${day(reached)}`}.</>
-}
 
 export function DemoBanner() {
   const answer = useLive(catalogue.value?.overview.demo ? '/v1/demo' : null)
@@ -48,7 +41,7 @@ export function DemoBanner() {
     ask('/v1/demo/scenarios', { method: 'POST', body: { scenario, end } })
       .then(
         () => setProblem(''),
-        e => setProblem(`Couldn’t stage this: ${e.message}`),
+        e => setProblem(`Couldn’t simulate this: ${e.message}`),
       )
       .then(answer.reload)
   return (
@@ -56,13 +49,6 @@ export function DemoBanner() {
       <span>
         <b>Demo data.</b>{' '}
         <span class="demo-long">
-          {loaded != null ? (
-            <Reached />
-          ) : demo.running ? (
-            'Invented orders and exchange rates, in a campaign.'
-          ) : (
-            'This data folder still has invented orders.'
-          )}{' '}
           For your shop, run <code>weir up --generate 0 --data my-shop</code>
         </span>
       </span>
@@ -79,18 +65,14 @@ export function DemoBanner() {
             </>
           ))}
       </span>
-      {canStage &&
-        Object.entries(ARTICLES).map(([name, article]) => {
+      <Menu
+        label="Simulate"
+        class="btn s"
+        items={Object.entries(SCENARIOS).map(([name, label]) => {
           const ends = name === 'outage' && isOutage
-          return (
-            <button key={name} class="btn s" onClick={() => stage(name, ends)}>
-              <span>
-                {ends ? 'End' : 'Stage'} <span class="demo-long">{ends ? 'the' : article} </span>
-                {name}
-              </span>
-            </button>
-          )
+          return canStage && { label: ends ? 'End the outage' : label, onClick: () => stage(name, ends) }
         })}
+      />
     </section>
   )
 }

@@ -119,7 +119,7 @@ func (n *Node) runDemo(ctx context.Context) error {
 	}
 	sink.IsHistory = true // after a break, the demo sends what it has missed
 	out := demo.Output{Event: sink.Send, Flush: sink.Flush, IsBlocked: n.isBlocked, IsHeld: holdChecker(server),
-		DecideCases: server.DecideCases, Await: server.AwaitEvents}
+		DecideCases: server.DecideCases, SetGoal: server.SetGoal, Await: server.AwaitEvents}
 	go func() {
 		for n.demo.IsLoading() && retry.Pause(ctx, time.Second) {
 		}

@@ -15,6 +15,7 @@ import (
 	"weir/topology/retry"
 	"weir/topology/table"
 	"weir/views/demo"
+	"weir/views/panels"
 	"weir/views/query"
 	"weir/views/queue"
 	"weir/views/triage"
@@ -38,6 +39,17 @@ func (s *Server) AwaitEvents(ctx context.Context, reached func(time.Time)) {
 	}()
 	for retry.Pause(judged, demoPoll) {
 		reached(s.parts.served.Metrics.Progress().Watermark.Time())
+	}
+}
+
+// SetGoal implements demo.Output.SetGoal.
+func (s *Server) SetGoal(ctx context.Context, sales float64) {
+	goals := panels.Routes{Server: s.parts.served.Server(), PanelBook: s.parts.served.PanelBook}
+	if goals.PanelBook == nil {
+		return
+	}
+	if err := goals.SeedGoal(ctx, "Demo owner", "total_sales", sales, demo.BaseCurrency); err != nil && ctx.Err() == nil {
+		s.parts.deps.Logger.Warn("cannot set the demo's monthly goal; going on without one", "error", err)
 	}
 }
 

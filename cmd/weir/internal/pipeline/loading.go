@@ -23,7 +23,7 @@ func (w *wiring) serveLoading() {
 		}
 		if shop := w.deps.DemoShop; shop != nil && !shop.Stopped && !shop.IsLegacy() {
 			demo := shop.Status(s.Now)
-			s.IsDemoStarting = demo.Progress < 1
+			s.IsDemoStarting, s.CompleteFrom = demo.Progress < 1, demo.CompleteFrom
 		}
 		return func(m query.Meta) bool { return s.IsLoading(u, m) }
 	}
