@@ -67,7 +67,7 @@ type Demo struct {
 	Running      bool       `json:"running" doc:"false if the data folder has demo data, but the shop is turned off"`
 	CanStage     bool       `json:"can_stage" doc:"false if the shop is turned off, or from an earlier version"`
 	Progress     float64    `json:"progress" doc:"the share that has been loaded of the history that the shop needs to open, from 0 to 1. It never falls"`
-	CompleteFrom time.Time  `json:"complete_from,omitzero" doc:"set while older weeks are still loading. Once progress is 1, orders and payments are complete from this time on"`
+	CompleteFrom time.Time  `json:"complete_from,omitzero" required:"false" doc:"set while older weeks are still loading. Once progress is 1, orders and payments are complete from this time on"`
 	Staged       []Scenario `json:"staged" doc:"the scenarios of the past hour, oldest first"`
 }
 

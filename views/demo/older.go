@@ -15,10 +15,14 @@ import (
 // recent covers the same day last week. It is also the week of live events that weir needs to learn from them.
 const recent = 8 * day
 
+// sampledOneIn says how few of the older honest orders come with the fraud, so that learners can compare the two.
+const sampledOneIn = 25
+
 // canFollow reports whether an order can be left to the import. The recent days' money must be complete without it.
 func (st *state) canFollow(events []event.Event) bool {
 	by, _ := buyerOf(events[len(events)-1].OrderID)
-	return st.Imports && by == byCustomer && !slices.ContainsFunc(events, func(e event.Event) bool {
+	isSampled := events[0].At.Time().Unix()%sampledOneIn == 0
+	return st.Imports && by == byCustomer && !isSampled && !slices.ContainsFunc(events, func(e event.Event) bool {
 		age := st.Created.Sub(e.At.Time())
 		return age <= day || age <= recent && !e.Type.IsShipment()
 	})

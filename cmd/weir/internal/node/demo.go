@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"runtime/debug"
+	"runtime/metrics"
 	"strings"
 	"time"
 
@@ -97,16 +98,31 @@ func disablesDemo(path string) bool {
 // would take half as long again. Days of orders may need more than either.
 const demoLoadMemory, demoMemory = 320 << 20, 190 << 20
 
+// limitDemoHeap applies those limits. It raises them while a job such as learning needs more, or weir would do little
+// else than collect garbage.
+func (n *Node) limitDemoHeap(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, time.Hour)
+	defer cancel()
+	configured := debug.SetMemoryLimit(-1)
+	defer debug.SetMemoryLimit(configured)
+	live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
+	for isRunning := true; isRunning; isRunning = retry.Pause(ctx, time.Second) {
+		limit := int64(demoMemory)
+		if n.demo.IsLoading() {
+			limit = demoLoadMemory
+		}
+		metrics.Read(live)
+		debug.SetMemoryLimit(min(configured, max(limit, 2*int64(live[0].Value.Uint64()))))
+	}
+}
+
 // runDemo runs the demo shop until ctx is cancelled.
 func (n *Node) runDemo(ctx context.Context) error {
-	limitHeap := func(limit int64) {
-		if os.Getenv("GOMEMLIMIT") == "" {
-			debug.SetMemoryLimit(min(debug.SetMemoryLimit(-1), limit))
-		}
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	if os.Getenv("GOMEMLIMIT") == "" {
+		go n.limitDemoHeap(ctx)
 	}
-	configured := debug.SetMemoryLimit(-1)
-	time.AfterFunc(time.Hour, func() { debug.SetMemoryLimit(max(debug.SetMemoryLimit(-1), configured)) })
-	limitHeap(demoLoadMemory)
 	for n.server.Load() == nil {
 		if !retry.Pause(ctx, 10*time.Millisecond) {
 			return nil
@@ -120,11 +136,6 @@ func (n *Node) runDemo(ctx context.Context) error {
 	sink.IsHistory = true // after a break, the demo sends what it has missed
 	out := demo.Output{Event: sink.Send, Flush: sink.Flush, IsBlocked: n.isBlocked, IsHeld: holdChecker(server),
 		DecideCases: server.DecideCases, SetGoal: server.SetGoal, Await: server.AwaitEvents}
-	go func() {
-		for n.demo.IsLoading() && retry.Pause(ctx, time.Second) {
-		}
-		limitHeap(demoMemory)
-	}()
 	return cmp.Or(n.demo.Run(ctx, out), sink.Close())
 }
 

@@ -12,8 +12,11 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"weir/topology/alert"
+	"weir/topology/event"
+	"weir/topology/outcome"
 	"weir/topology/retry"
 	"weir/topology/table"
+	"weir/views/dataset"
 	"weir/views/demo"
 	"weir/views/panels"
 	"weir/views/query"
@@ -39,6 +42,22 @@ func (s *Server) AwaitEvents(ctx context.Context, reached func(time.Time)) {
 	}()
 	for retry.Pause(judged, demoPoll) {
 		reached(s.parts.served.Metrics.Progress().Watermark.Time())
+	}
+}
+
+// ordersToLearnFrom returns the stored orders, without the demo's import. That has neither fraud nor devices, so
+// learners would conclude that an order with a device is suspicious.
+func (w *wiring) ordersToLearnFrom() dataset.Source {
+	all := dataset.Stored(w.tables.Orders.Each)
+	if shop := w.deps.DemoShop; shop == nil || !shop.IsOriginal() {
+		return all
+	}
+	return func(ctx context.Context, add func(string, *table.Order)) (event.UnixMilli, outcome.Maturity, error) {
+		return all(ctx, func(id string, row *table.Order) {
+			if row.ImportedAtMs == 0 {
+				add(id, row)
+			}
+		})
 	}
 }
 

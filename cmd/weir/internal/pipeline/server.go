@@ -27,7 +27,6 @@ import (
 	"weir/views/api"
 	"weir/views/checkout"
 	"weir/views/coverage"
-	"weir/views/dataset"
 	"weir/views/decide"
 	"weir/views/election"
 	"weir/views/holdout"
@@ -239,7 +238,7 @@ func (w *wiring) serveBooks() {
 		noise := rules.NewNoiseWatch(deps.Book, w.tables, deps.Logger)
 		served.RuleBook, served.Backtests, served.AddNoise = deps.Book, backtests, noise.Annotate
 		w.tasks.Add("noisy rules", noise.Run)
-		served.Learning = learning.New(dataset.Stored(w.tables.Orders.Each), cfg.Outcomes.Maturity, deps.Logger)
+		served.Learning = learning.New(w.ordersToLearnFrom(), cfg.Outcomes.Maturity, deps.Logger)
 		served.Learning.Budget = w.tables.Derived.Budget
 		w.endJobs = append(w.endJobs, backtests.Close, served.Learning.Close)
 	}
