@@ -66,7 +66,8 @@ function BestSellers({ day, start }: Props) {
 }
 
 function ToShip() {
-  const waiting = '/orders?state=unshipped&sort=created_at'
+  // As in the report Delivery, archived orders count too.
+  const waiting = '/orders?source=facts&table=orders&where=unshipped:true&sort=created_at'
   const asked = useLive(`/v1${waiting}&limit=${OLDEST}`, { interval: 2000 })
   const list: api.OrderList | null = asked.data
   const all = (

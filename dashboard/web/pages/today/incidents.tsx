@@ -58,9 +58,10 @@ export function IncidentRow({ incident, day, chosen, onChange }: Props) {
   }
 
   const isConnection = isOfConnection(incident)
+  const classes = 'today-incident' + (chosen ? ' chosen' : '') + (incident.silence ? ' silenced' : '')
   const from = Date.parse(incident.since) - HOUR
   return (
-    <li class={'today-incident' + (chosen ? ' chosen' : '')} ref={row} tabIndex={-1}>
+    <li class={classes} ref={row} tabIndex={-1}>
       {status === 'open' && !incident.silence ? (
         <Severity of={incident.severity} bare />
       ) : (
