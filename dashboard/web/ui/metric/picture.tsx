@@ -118,13 +118,17 @@ export function PicturePanel({ frame, view: asked, catalogue, draw: wanted, note
     )
   const cut = data?.isCut ? [`Only the ${MAX_ROWS} largest values are included. Add a filter to see others.`] : []
   const caveats = data ? [...caveatsOf(view, data), coverageNote(data.answer, eventsWord(view.metric.name))] : []
-  const zone = view.by.includes('hour_of_day') && zoneWord()
   const top = data?.axes.some(axis => axis.isCut) && 'Top ' + data.axes.map(axis => axis.ticks.length).join(' × ')
   return (
     <Panel
       {...frame}
-      what={[top, frame.what, zone, data && extraWeekdays(view, data.period)].filter(Boolean).join(', ')}
-      strip={<Warnings of={[note, ...caveats, ...(view.by.length > 1 ? cut : [])]} about={remarksOf(view)} />}
+      what={[top, frame.what, data && extraWeekdays(view, data.period)].filter(Boolean).join(', ')}
+      strip={
+        <Warnings
+          of={[note, ...caveats, ...(view.by.length > 1 ? cut : [])]}
+          about={[...remarksOf(view), `Times are in ${zoneWord()}.`]}
+        />
+      }
       of={[{ ready: !!data }]}
       table={() => tableOf(view, data!, [...data!.warnings, ...cut])}
     >
