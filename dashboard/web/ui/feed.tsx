@@ -2,7 +2,6 @@
 import { useRef, useState } from 'preact/hooks'
 import type * as api from 'weir/api'
 import { useLive } from '../api.js'
-import { useSize } from '../chart.js'
 import * as f from '../format.js'
 import { h } from '../html.js'
 import { Asked, Pill, Skeleton, State } from '../parts.js'
@@ -113,10 +112,9 @@ const FeedOrder = ({ of: o }: { of: api.ListedOrder }) => (
 /** The minimum height of a row, in pixels. */
 const ROW = 48
 
-/** With `fills`, it takes the height of its panel, and shows as many orders as fit. */
-export function OrderFeed({ limit = 8, search = '', fills }: { limit?: number; search?: string; fills?: boolean }) {
-  const [box, [, height]] = useSize() as [{ current: HTMLDivElement | null }, number[]]
-  const room = fills ? Math.max(1, Math.min(limit, Math.floor(height / ROW))) : limit
+/** With a `height`, it shows as many orders as fill that. */
+export function OrderFeed({ limit = 8, search = '', height }: { limit?: number; search?: string; height?: number }) {
+  const room = height == null ? limit : Math.max(1, Math.min(limit, Math.floor(height / ROW)))
   const { answer, list, orders, hold } = useOrders(`/v1/orders?limit=${limit}${search && '&' + search}`, CALM)
   const entrance = useArrivals(list?.orders.map(keyOf))
   const empty = list?.meta.partial ? (
@@ -125,26 +123,24 @@ export function OrderFeed({ limit = 8, search = '', fills }: { limit?: number; s
     <State icon="inbox" title={search ? 'No orders match' : 'No orders yet'} />
   )
   return (
-    <div ref={box} class={fills ? 'feed-box' : undefined}>
-      <div {...hold}>
-        <Asked of={answer}>
-          {orders.length === 0 ? (
-            empty
-          ) : (
-            <ol
-              class="feed"
-              aria-label="Newest orders"
-              style={{ '--rows': Math.min(room, orders.length), '--row': (fills ? height / room : ROW) + 'px' }}
-            >
-              {orders.slice(0, room).map(o => (
-                <li key={keyOf(o)} class={entrance(keyOf(o))}>
-                  <FeedOrder of={o} />
-                </li>
-              ))}
-            </ol>
-          )}
-        </Asked>
-      </div>
+    <div {...hold}>
+      <Asked of={answer}>
+        {orders.length === 0 ? (
+          empty
+        ) : (
+          <ol
+            class="feed"
+            aria-label="Newest orders"
+            style={{ '--rows': Math.min(room, orders.length), '--row': (height ? height / room : ROW) + 'px' }}
+          >
+            {orders.slice(0, room).map(o => (
+              <li key={keyOf(o)} class={entrance(keyOf(o))}>
+                <FeedOrder of={o} />
+              </li>
+            ))}
+          </ol>
+        )}
+      </Asked>
     </div>
   )
 }

@@ -5,7 +5,9 @@ import * as f from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Delta, relative } from '../../parts.js'
 import { coverageNote } from '../../shop.js'
+import { isAboutUnpaid } from '../../ui/figures.js'
 import { totalLoss } from '../../ui/items.js'
+import { Warnings } from '../../ui/notes.js'
 import { type Day, type Figure, MANY_TIMES, timeOn } from './figures.js'
 
 /** A value that lights up when it changes. */
@@ -70,8 +72,13 @@ export function Loss({ day, of, children }: { day: Day; of: api.Incident[]; chil
   )
 }
 
-/** Says if a figure couldn't be loaded, or leaves out a currency. */
+/** Says if a figure couldn't be loaded, or leaves out a currency or many unpaid orders. */
 export function Note({ of, name }: { of: Figure; name: string }) {
   const note = of.asked.error ? 'couldn’t refresh. Retrying automatically.' : coverageNote(of.answer)
-  return note ? <p class="today-notes">{`${name}: ${note}`}</p> : null
+  return (
+    <>
+      {note && <p class="today-notes">{`${name}: ${note}`}</p>}
+      <Warnings of={of.answer?.warnings?.filter(isAboutUnpaid)} />
+    </>
+  )
 }

@@ -2,6 +2,7 @@
 import { computed } from '@preact/signals'
 import type * as api from 'weir/api'
 import { useLive } from '../../api.js'
+import { useSize } from '../../chart.js'
 import * as f from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
@@ -19,13 +20,13 @@ import { hasRole } from '../../session.js'
 import { useHealth } from '../../ui/health.js'
 import { Staleness, Wall, isWall } from '../../ui/wall.js'
 import { type Day, SUCCESS, useDay, useTotals } from './figures.js'
-import { Days } from './days.js'
 import { Recent } from './recent.js'
 import { useResolved } from './resolved.js'
-import { Sales } from './sales.js'
 import { DAYS, hasDays, startOfDays, useIsSmall } from './size.js'
 import { Verdict } from './verdict.js'
 
+const Sales = lazy(() => import('./sales.js').then(m => m.Sales))
+const Days = lazy(() => import('./days.js').then(m => m.Days))
 const below = () => import('./below.js')
 const IncidentRow = lazy(() => below().then(m => m.IncidentRow))
 const Earlier = lazy(() => below().then(m => m.Earlier))
@@ -136,6 +137,7 @@ function Report(props: Props) {
   const id = route.value.params.get('incident')
   const closed = id && !isWall() && !listed.some(i => i.id === id)
   const linked = useLive(closed ? '/v1/incidents/' + encodeURIComponent(id) : null)
+  const [box, [, height]] = useSize() as [{ current: HTMLDivElement | null }, number[]]
   const totals = useTotals(day)
   const { trouble } = useHealth()
   const changed = () => [props.reload(), linked.reload()]
@@ -191,7 +193,9 @@ function Report(props: Props) {
         </div>
         <div class="col">
           <Panel id="p-feed" title="Newest orders" span={12} controls={allOrders}>
-            <OrderFeed limit={FEED} fills />
+            <div class="today-feed" ref={box}>
+              <OrderFeed limit={FEED} height={height} />
+            </div>
           </Panel>
           {hasCases.value && <OpenCases />}
         </div>
