@@ -129,7 +129,7 @@ export function questions(at) {
       await report('Sales')
       await choose('Time range', 'Last month')
       await click('button:text("Why did it change?")')
-      await shows(page, 'the cause', text('.why-slices button'), 'Channel: marketplace')
+      await shows(page, 'the cause', text('.why-slices button'), 'Channel: Marketplace')
       await shows(page, 'its effect', text('.why-slices td:last-child'),
         '+' + euros(salesOf(e => e.time.startsWith('2025-11') && orderOf(e).channel === 'marketplace')))
     })
@@ -185,7 +185,7 @@ export function questions(at) {
       await report('Customers')
       await tileIs('Customers', count(customers))
       await tileIs('Returning customers', count(customers.filter(own => own.length > 1)))
-      await shows(page, 'the warning', text(panel('chart') + ' .strip'), /no customer/)
+      await shows(page, 'the warning', text(panel('chart') + ' .strip'), /without a customer/)
     })
 
     question('How do monthly cohorts buy again?', async () => {

@@ -134,7 +134,7 @@ func salesFields(s *digest.Sales) []field {
 		unpaid = strings.TrimSuffix(counted(s.UnpaidOrders, "order")+", "+moneyText(s.UnpaidValue), ", ")
 	}
 	if s.Figure == digest.GMV {
-		return []field{{"Order value", amount}, before, {"Orders", number(s.Orders)}, {"Not known to be paid", unpaid}}
+		return []field{{"Order value", amount}, before, {"Orders", number(s.Orders)}, {"Awaiting payment", unpaid}}
 	}
 	if lacksPayments(s) {
 		amount = "none known"
@@ -146,7 +146,7 @@ func salesFields(s *digest.Sales) []field {
 		rate = fmt.Sprintf("%.1f%%", 100**s.RefundRate)
 	}
 	return []field{{"Sales", amount}, before, {"Orders", placed}, {"Paid orders", number(s.Orders)},
-		{"Not known to be paid", unpaid}, {"Average order value", moneyText(s.Average)},
+		{"Awaiting payment", unpaid}, {"Average order value", moneyText(s.Average)},
 		{"Refunds", moneyIfAny(s.Refunds)}, {"Refund rate", rate}}
 }
 

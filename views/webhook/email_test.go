@@ -282,7 +282,7 @@ Sales: €3,000.00
 A week earlier: €4,000.00
 Orders: 320
 Paid orders: 300
-Not known to be paid: 2 orders, €20.00
+Awaiting payment: 2 orders, €20.00
 Average order value: €10.50
 Refunds: €150.00
 Refund rate: 5.0%

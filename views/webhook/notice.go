@@ -99,12 +99,13 @@ func alertNotice(e *alert.Event, o origin) notice {
 	a := e.Data
 	n := notice{Title: cmp.Or(a.Title, a.Rule, a.ID), Foot: fmt.Sprintf("rule %s, %s", a.Rule, kind(e)),
 		Link: linkTo(o.publicURL, a.Alert), LinkText: "Open the match"}
-	n.Subject = fmt.Sprintf("%s: %s (%s)", strings.ToUpper(a.Severity), n.Title, a.Entity)
+	about := o.nameOf(a.Entity)
+	n.Subject = fmt.Sprintf("%s: %s (%s)", strings.ToUpper(a.Severity), n.Title, about)
 	var why []string
 	for _, p := range a.Explanation[:min(len(a.Explanation), shownPredicates)] {
 		why = append(why, sentence(p))
 	}
-	n.add(part{Text: a.Reason}, part{Fields: []field{severityField(a.Severity), {"About", a.Entity},
+	n.add(part{Text: a.Reason}, part{Fields: []field{severityField(a.Severity), {"About", about},
 		{"Latest match", o.timeText(timeOf(a.Last))}, {"At risk", moneyIfAny(a.AtRisk)}, {"Score", number(a.Score)},
 		{"Matches", number(a.Hits)}, {"Status", strings.ReplaceAll(a.Status, "_", " ")}}}, part{Items: why})
 	n.advise(alertAdvice(a.Alert))

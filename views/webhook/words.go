@@ -14,12 +14,27 @@ import (
 
 	"weir/topology/alert"
 	"weir/topology/spelling"
+	"weir/topology/table"
 )
 
 // Shop is what a message says about the shop that it is for.
 type Shop struct {
 	Name string         // empty if it has none
 	Zone *time.Location // nil means UTC
+	// Orders, if set, lets messages call an order by its number.
+	Orders interface {
+		Get(id string) (row *table.Order, partition int32, err error)
+	}
+}
+
+// nameOf returns an entity as it is, unless it is an order whose number can be read at the moment.
+func (s Shop) nameOf(entity string) string {
+	if id, isOrder := strings.CutPrefix(entity, "order:"); isOrder && s.Orders != nil {
+		if row, _, err := s.Orders.Get(id); err == nil && row.GetNumber() != "" {
+			return "order " + row.Number
+		}
+	}
+	return entity
 }
 
 // origin is the weir that sends a message.

@@ -1,11 +1,13 @@
 package webhook
 
 import (
+	"encoding/json"
 	"strings"
 	"testing"
 	"time"
 
 	"weir/topology/alert"
+	"weir/topology/table"
 	"weir/views/caseevents"
 	"weir/views/incidents"
 )
@@ -23,9 +25,26 @@ func TestMoneyIsWrittenAsPeopleWriteIt(t *testing.T) {
 	}
 }
 
+type orderRows map[string]*table.Order
+
+func (o orderRows) Get(id string) (*table.Order, int32, error) { return o[id], 0, nil }
+
+func TestNoticesCallAnOrderByItsNumber(t *testing.T) {
+	shop := Shop{Orders: orderRows{"516": {Number: "#1001"}}}
+	for entity, want := range map[string]string{"order:516": "order #1001", "order:7": "order:7", "ip:516": "ip:516"} {
+		var e alert.Event
+		if err := json.Unmarshal([]byte(`{"data":{"title":"Late","entity":"`+entity+`"}}`), &e); err != nil {
+			t.Fatal(err)
+		}
+		if got := alertNotice(&e, origin{Shop: shop}).Subject; !strings.HasSuffix(got, "Late ("+want+")") {
+			t.Errorf("%s: got %q, want %q", entity, got, want)
+		}
+	}
+}
+
 func TestEmailsSayWhatHappenedAndWhatToDo(t *testing.T) {
 	server, r := startMailServer(t, schemeInsecure)
-	r.Shop = func() Shop { return Shop{"Mugs", time.FixedZone("CET", 3600)} }
+	r.Shop = func() Shop { return Shop{Name: "Mugs", Zone: time.FixedZone("CET", 3600)} }
 	dollars := func(cents int64) *alert.Money { return alert.AtRisk(cents, "USD", false, 0) }
 	tester := func(eventType, status string, unshipped, held *alert.Money) any {
 		return caseevents.Event{ID: "k-1/1", Type: eventType, Data: &caseevents.Data{

@@ -34,6 +34,9 @@ export const isFieldOffered = (name: string) =>
 export const titleOf = (name: string): string =>
   (figureOf(name) ?? metricOf(name))?.title ?? FIELD_TITLES.get(name) ?? sentence(name)
 
+/** Returns the field that has a product's variants together. A shop's own field `product` takes its place. */
+export const productField = () => (figureOf('units_sold')?.fields.includes('base_product') ? 'base_product' : 'product')
+
 /** The figures of paid orders, and the streaming metrics that count the same for all orders placed. */
 export const STAND_INS: Record<string, string> = {
   [SALES]: 'gmv',

@@ -15,6 +15,7 @@ func (w *wiring) serveSettings() {
 	}
 	w.served.Settings, w.served.Catalogue.LiveShop = stored, stored.Shop
 	w.served.Uploads.ShopZone = func() string { return stored.Shop().Location().String() }
+	stored.NameOrdersFrom(w.tables.Orders)
 	w.tasks.Add("stored rates", stored.RunAttachments)
 	w.tasks.Add("ECB rates", stored.FetchRates)
 	if !w.cfg.Muted {

@@ -39,6 +39,7 @@ type Service struct {
 
 	values atomic.Pointer[values]
 	shop   atomic.Pointer[query.Shop]
+	orders atomic.Value // an api.Orders, on view servers
 
 	mu        sync.Mutex
 	changed   chan struct{}         // closed and replaced on each new revision

@@ -47,8 +47,12 @@ func (s *Service) Sender() webhook.Shop {
 			store = cmp.Or(store, c.Account.Title, c.Account.ID)
 		}
 	}
-	return webhook.Shop{Name: cmp.Or(s.name(v), store, account), Zone: s.Shop().Zone}
+	orders, _ := s.orders.Load().(api.Orders)
+	return webhook.Shop{Name: cmp.Or(s.name(v), store, account), Zone: s.Shop().Zone, Orders: orders}
 }
+
+// NameOrdersFrom lets this process's notifications call orders by their numbers.
+func (s *Service) NameOrdersFrom(orders api.Orders) { s.orders.Store(orders) }
 
 // locked returns where each value comes from that the dashboard can't change.
 func (s *Service) locked() map[string]string {

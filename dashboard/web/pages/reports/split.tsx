@@ -9,6 +9,7 @@ import { Asked, Panel, State } from '../../parts.js'
 import { route, set } from '../../router.js'
 import { useStores } from '../../stores.js'
 import { LIMIT } from '../../ui/disputes.js'
+import { productField } from '../../ui/figures.js'
 import { lookUp } from '../../ui/known.js'
 import { AdminLink } from '../../ui/named.js'
 import { Change } from '../../ui/metric/change.js'
@@ -203,7 +204,10 @@ type Props = { scope: Scope; split: Split }
 
 /** Offers only the fields that the shop sends, and draws nothing if there are none. */
 export function SplitTable({ scope, split }: Props) {
-  const all = Object.entries(split.by)
+  const all = Object.entries(split.by).map(([word, by]): [string, string] => [
+    word,
+    by === 'base_product' ? productField() : by,
+  ])
   const hasStores = useStores('Store' in split.by).length > 0
   const table = split.id === 'products' ? 'items' : 'orders'
   const value = OPTIONAL[table].map(field => `${field}=count(${field})`)

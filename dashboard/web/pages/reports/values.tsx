@@ -85,15 +85,12 @@ export function currencyOf(view: View) {
 }
 
 /** Formats a value. Dispute rates get two decimals, because their limits are around 1%. */
-export function write(view: View, { name, unit }: Measure, value: number | null, largest = value) {
+export function write(view: View, { name, unit }: Measure, value: number | null, largest?: number) {
   if (value != null && unit === 'time') return f.stamp(value, 60e3)
-  if (value != null && unit === 'money') {
-    const { currency, exponent } = currencyOf(view)
-    const hasCents = Math.abs(f.major(largest ?? 0, exponent)) < 10_000
-    return f.moneyOf(f.major(Math.round(value), exponent).toFixed(hasCents ? exponent : 0), currency)
-  }
+  if (value != null && unit === 'money' && largest === 0)
+    return f.exact({ amount: value.toFixed(), ...currencyOf(view) })
   if (value != null && name === 'dispute_rate') return f.percentText(value, 2)
-  return formatOf({ unit }, currencyOf(view))(value)
+  return formatOf({ unit }, currencyOf(view), largest)(value)
 }
 
 /** Returns the address of the orders behind a value. `slice` has the labels of its row. */

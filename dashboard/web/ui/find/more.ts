@@ -8,7 +8,7 @@ import { route, to } from '../../router.js'
 import { RULE_STATE, plural, sentence } from '../../say.js'
 import { catalogue } from '../../store.js'
 import { hasCases } from '../inbox.js'
-import { isOffered, titleOf } from '../figures.js'
+import { isOffered, productField, titleOf } from '../figures.js'
 import { filterWord, filtersIn, whereParam } from '../metric/view.js'
 import type { Filter } from '../metric/view.js'
 import { type Item, matching } from './items.js'
@@ -116,7 +116,7 @@ async function scan(text: string, signal: AbortSignal): Promise<Item[]> {
   const amount = amountIn(text)
   const [totals, named, numbered, coupons] = await Promise.all([
     amount ? rows('orders', 'total', amount) : [],
-    products('product~', 'base_product'),
+    products('product~', productField()),
     products('product_id~', 'product_id,product'),
     rows('orders', 'coupon~', text, best('coupon', 'count')),
   ])
@@ -147,7 +147,7 @@ async function scan(text: string, signal: AbortSignal): Promise<Item[]> {
           '/explore/product_sales?' +
           query({
             range: 'all',
-            where: written([base ? ['base_product', base] : ['product_id', id]]),
+            where: written([id ? ['product_id', id] : [productField(), base ?? product]]),
             by: base ? 'product' : 'region',
           }),
       })),
