@@ -80,7 +80,9 @@ export function explore(at) {
       const [{ rank }, { viewIn }, p, { chartPath, loadFigures }, { zoneBy }, { curl }, { unsaid }] = await Promise.all(
         ['ui/metric/ranking', 'ui/metric/view', 'ui/metric/period', 'ui/metric/load', 'format', 'ui/curl', 'ui/notes']
           .map(m => import(`/${m}.js`)))
-      const noRate = codes => `Money in ${codes} is left out where it has no exchange rate.`
+      const { withPlainWarnings } = await import('/notes.js')
+      const noRate = (codes, text = `Money in ${codes} is left out where it has no exchange rate.`) =>
+        withPlainWarnings({ meta: {}, warnings: [text], notes: [{ code: 'no_rate', text }] }).warnings[0]
       const { scaleOf } = await import('/ui/band.js')
       const windows = [['1m', 60, 2], ['1h', 3600, 90], ['1d', 86400, 1095]].map(([name, s, days]) =>
         ({ name, kind: 'tumbling', length_seconds: s, every_seconds: s, kept_seconds: days * 86400 }))

@@ -31,7 +31,7 @@ export function loading(at) {
       await shows(page, 'the explanation', text('dialog'), /Sales leave out 2 orders worth €205.00 awaiting payment/)
       await page.keyboard.press('Escape')
       await shop.send([order('large', 3 * HOUR, 100)])
-      await shows(page, 'the caveats', CAVEATS, 'Sales leave out 3 orders worth €305.00 awaiting payment.')
+      await shows(page, 'the caveats', CAVEATS, /^Sales leave out 3 orders worth €305.00 awaiting payment[^|]*$/)
       const { warnings } = await shop.get('/v1/metrics/total_sales?source=facts&window=all')
       assert.match(warnings[0], /^Not known to be paid, and so not in sales: 3 orders/)
     })

@@ -20,9 +20,11 @@ export function withPlainWarnings(body: Partial<api.Answer> | null) {
       const note = body.notes?.[i]
       if (text === body.meta!.warning) return []
       if (!note) return text
-      known.delete(note.text)
-      if (known.set(note.text, note).size > MAX_KNOWN) known.delete(known.keys().next().value)
-      return note.text
+      // The same orders can matter for a day and not for its month, so a space tells the two texts apart.
+      const plain = note.text + (note.minor ? ' ' : '')
+      known.delete(plain)
+      if (known.set(plain, note).size > MAX_KNOWN) known.delete(known.keys().next().value)
+      return plain
     })
     sorted.set(body, { ...body, warnings })
   }

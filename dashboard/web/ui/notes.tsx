@@ -21,10 +21,17 @@ export const Behind = ({ href, children }: { href?: string | false; children: Co
 /** Warnings with one code say the same, if with other numbers. */
 const kindOf = (text: string) => noteOf(text)?.code || text
 
-/** Returns the warnings that matter, one of each kind, unless that was `said` already. */
+const lacksRate = (text: string) => kindOf(text) === 'no_rate'
+const CURRENCIES = /[A-Z]{3}(, [A-Z]{3})*/
+const currenciesIn = (texts: string[]) => texts.filter(lacksRate).flatMap(t => CURRENCIES.exec(t)?.[0].split(', ') ?? [])
+
+/** Returns the warnings that matter, one of each kind, unless that was `said` already. Missing rates are merged. */
 export function unsaid(warnings: unknown[], said: string[] = []) {
+  const all = material(warnings)
   const kinds = new Set(material(said).map(kindOf))
-  return material(warnings).filter(text => !kinds.has(kindOf(text)) && kinds.add(kindOf(text)))
+  const others = all.filter(text => !lacksRate(text) && !kinds.has(kindOf(text)) && kinds.add(kindOf(text)))
+  const codes = [...new Set(currenciesIn(all))].filter(code => !currenciesIn(said).includes(code)).sort()
+  return codes.length ? [...others, all.find(lacksRate)!.replace(CURRENCIES, codes.join(', '))] : others
 }
 
 /** The server's warnings that each Warnings on the page has, in the order in which they were first drawn. */

@@ -63,11 +63,6 @@ func (r *Reader) checkGaps(ctx context.Context, q facts.Query) (err error) {
 		err = errors.Join(err, failure)
 		return found
 	}
-	lacks := func(field string, period facts.Period, of facts.Condition) bool {
-		result, failure := r.Scan(ctx, facts.Query{Period: period, Where: []facts.Condition{of, is(field, metric.None)}})
-		err = errors.Join(err, failure)
-		return failure == nil && result.Groups[0].Values[0] > 0
-	}
 	hasLoose := func(t facts.Table, of facts.Condition) bool {
 		result, failure := r.Scan(ctx, facts.Query{Table: t, Period: q.Period,
 			Where: notDeleted(is("created", "false"), of)})
@@ -83,8 +78,8 @@ func (r *Reader) checkGaps(ctx context.Context, q facts.Query) (err error) {
 	if uses("unshipped") && none("dispatched", "delivered") {
 		r.warnOf(NoShipments, noShipments)
 	}
-	if uses("gross_sales", "net_sales") && lacks("taxes", q.Period, sold) {
-		r.Warn(noBreakdown)
+	if uses("gross_sales", "net_sales") {
+		err = errors.Join(err, r.checkField(ctx, noBreakdown, "taxes", q.Period, sold))
 	}
 	if uses("returns", "net_sales", Sales) && hasLoose(facts.Events, is("type", refund)) {
 		r.Warn(looseRefund)
@@ -96,13 +91,35 @@ func (r *Reader) checkGaps(ctx context.Context, q facts.Query) (err error) {
 	if history {
 		q.Period.From = 0 // any earlier order may be a customer's first
 	}
-	if (history || uses("customer", "customer_id")) && lacks("customer", q.Period, flag("created")) {
-		r.Warn(noCustomers)
+	if history || uses("customer", "customer_id") {
+		err = errors.Join(err, r.checkField(ctx, noCustomers, "customer", q.Period, flag("created")))
 	}
 	if since := max(r.Source.Extent().KeptSince, r.RebuiltAt); history && since != 0 {
 		r.Warn(mayBeNew, date(since, q.Zone))
 	}
 	return err
+}
+
+// materialGap is the share of orders from which a missing field matters.
+const materialGap = 0.02
+
+// checkField warns if some of the orders that meet a condition lack a field.
+func (r *Reader) checkField(ctx context.Context, warning, field string, p facts.Period, of facts.Condition) error {
+	lacking, err := r.Scan(ctx, facts.Query{Period: p, Where: []facts.Condition{of, is(field, metric.None)}})
+	if err != nil || lacking.Groups[0].Values[0] == 0 {
+		return err
+	}
+	if r.Warn("%s", warning); r.Now.IsZero() {
+		return nil
+	}
+	all, err := r.Scan(ctx, facts.Query{Period: p, Where: []facts.Condition{of}})
+	if err != nil {
+		return err
+	}
+	note := Notes([]string{warning}, nil)[0]
+	note.Warning, note.Minor = warning, lacking.Groups[0].Values[0] < materialGap*all.Groups[0].Values[0]
+	r.Weighed = append(r.Weighed, note)
+	return nil
 }
 
 // PlacedOnly narrows a user's query on the table orders to those that were placed. Events without an order have rows

@@ -46,7 +46,7 @@ var kinds = []kind{
 	major("unchecked_import", UncheckedImport, ""),
 	major("no_rate", lacksRate, ""),
 	major("no_value", lacksValue, "Orders that don't state this are left out."),
-	major("no_customer", noCustomers, "Orders without a customer or an email address are left out."),
+	major("no_customer", noCustomers, "Orders with no customer or email address are left out."),
 	major("late_label", lateLabel, "This split was added later, so earlier values are unknown."),
 	major("short_history", shortWindows, "This level of detail goes back only to $1."),
 	major("awaits_orders", AwaitsOrders, "Some imported payments and shipments aren't counted yet."),
@@ -68,6 +68,8 @@ func Notes(warnings []string, weighed []query.Caveat) (notes []query.Caveat) {
 		note := query.Caveat{Text: text}
 		if i := slices.IndexFunc(weighed, func(n query.Caveat) bool { return n.Warning == text }); i >= 0 {
 			note = weighed[i]
+			// With a comparison, it was weighed for both periods.
+			note.Minor = !slices.ContainsFunc(weighed, func(n query.Caveat) bool { return n.Warning == text && !n.Minor })
 		} else if i := slices.IndexFunc(kinds, func(k kind) bool { return k.format.MatchString(text) }); i >= 0 {
 			k := kinds[i]
 			if note.Code, note.Minor = k.Code, k.Minor; k.Text != "" {

@@ -104,17 +104,19 @@ func (r *Reader) warnOfOrders(ctx context.Context, gap Gap, start string, q fact
 		text += " worth " + strings.Join(amounts, " + ")
 	}
 	from, to := date(first, q.Zone), date(last, q.Zone)
-	note := query.Caveat{Code: "not_refunded", Warning: start + text + ", placed on " + from + ".",
-		Text: "Sales include " + text + ", cancelled without a refund."}
+	when := ", placed on " + from + "."
 	if from != to {
-		note.Warning = start + text + ", placed from " + from + " to " + to + "."
+		when = ", placed from " + from + " to " + to + "."
 	}
+	note := query.Caveat{Code: "not_refunded", Warning: start + text + when,
+		Text: "Sales include " + text + " cancelled without a refund" + when}
 	if r.warnOf(gap, note.Warning); r.Now.IsZero() {
 		return nil
 	}
 	if gap == UnpaidOrders {
 		due := r.Now.Truncate(paidWithin).Add(-paidWithin) // whole hours keep the query in the cache
-		note.Code, note.Text, note.Minor = "unpaid", "Sales leave out "+text+" awaiting payment.", first >= due.UnixMilli()
+		note.Code, note.Text = "unpaid", "Sales leave out "+text+" awaiting payment"+when
+		note.Minor = first >= due.UnixMilli()
 		where = append(slices.Clip(where),
 			facts.Condition{Field: facts.CreatedAt, Operator: facts.Less, Values: []string{due.UTC().Format(time.RFC3339)}})
 	}
