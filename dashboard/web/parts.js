@@ -143,7 +143,7 @@ export const Spark = ({ list, quiet = false, zero = false }) => {
       <i class="dot" style=${{ left: lastX / w * 100 + '%', top: lastY / h * 100 + '%' }}></i></div>`
 }
 
-export const Skeleton = ({ height, says }) => html`<div class="col skeleton" aria-busy="true" style=${height ? { height: height + 'px' } : {}}><div class="sk a"></div>
+export const Skeleton = ({ height, says = '' }) => html`<div class="col skeleton" aria-busy="true" style=${height ? { height: height + 'px' } : {}}><div class="sk a"></div>
     <div class="sk b"></div><div class="sk c"></div>${says && html`<p class="muted sm">${says}</p>`}</div>`
 
 /** @param {{icon: string, title: any, children?: any, height?: number, action?: any}} props */
