@@ -23,7 +23,8 @@ const kindOf = (text: string) => noteOf(text)?.code || text
 
 const lacksRate = (text: string) => kindOf(text) === 'no_rate'
 const CURRENCIES = /[A-Z]{3}(, [A-Z]{3})*/
-const currenciesIn = (texts: string[]) => texts.filter(lacksRate).flatMap(t => CURRENCIES.exec(t)?.[0].split(', ') ?? [])
+const currenciesIn = (texts: string[]) =>
+  texts.filter(lacksRate).flatMap(t => CURRENCIES.exec(t)?.[0].split(', ') ?? [])
 
 /** Returns the warnings that matter, one of each kind, unless that was `said` already. Missing rates are merged. */
 export function unsaid(warnings: unknown[], said: string[] = []) {
