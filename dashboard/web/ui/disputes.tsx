@@ -40,7 +40,7 @@ export const LIMIT: Column<Row> = {
 export function DisputeRate() {
   const { received, has } = useHas()
   return received.data && has('disputes') ? (
-    <div class="grid" style={{ marginTop: 'var(--gap)' }}>
+    <div class="grid" style={{ marginBottom: 'var(--gap)' }}>
       <ByBrand />
     </div>
   ) : null

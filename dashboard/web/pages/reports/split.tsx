@@ -52,7 +52,7 @@ const ENTITIES: Record<string, string> = { order_id: 'order:', customer: 'custom
 function Whose({ entity }: { entity: string }) {
   const country = lookUp(entity)?.country
   return (
-    <span class="reports-whose sm muted hide-s">
+    <span class="reports-whose sm muted">
       {country && nameOf('country', country)}
       <AdminLink of={entity} class="link" />
     </span>
@@ -293,7 +293,7 @@ function Chosen({ scope, split, choices }: Props & { choices: [word: string, fie
             )}
           </>
         ) : (
-          <State icon="inbox" title={measures[0].allTime ? 'No such orders' : 'None in this range'} height={120} />
+          <State icon="inbox" title={measures[0].allTime ? 'Nothing to ship' : 'None in this range'} height={120} />
         )}
       </Asked>
     </Panel>

@@ -97,6 +97,7 @@ export function RuleList() {
       <Jumps rules={all} />
       <Noise rules={all} from={rules} />
       <LedgerOfAll of={results} />
+      <DisputeRate />
       <section class="panel" aria-labelledby="p-rules">
         <header>
           <h2 id="p-rules">All rules</h2>
@@ -125,7 +126,6 @@ export function RuleList() {
           </div>
         )}
       </section>
-      <DisputeRate />
       {params.has('coverage') && <Coverage of={coverage} onClose={() => set({ coverage: '' })} />}
     </main>
   )
