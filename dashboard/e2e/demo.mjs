@@ -98,7 +98,8 @@ export function demo(at) {
     await simulate(page, 'End the outage')
     await page.setViewportSize({ width: 390, height: 844 })
     await page.getByRole('button', { name: 'Simulate' }).click()
-    await shows(page, 'the menu', `[...document.querySelectorAll('.demo [role=menuitem]')].map(e => e.innerText).join()`,
+    await shows(page, 'the menu',
+      `[...document.querySelectorAll('.demo [role=menuitem]')].map(e => e.innerText).join()`,
       'A payment outage,Someone testing stolen cards,Coupon abuse')
     await fits(page, 'the banner')
     await close(page)

@@ -60,7 +60,8 @@ func checkOrders(t *testing.T, events map[string]event.Event) {
 			t.Fatalf("the number %q of %s isn't its own", e.Number, e.OrderID)
 		}
 		isTaken[e.Number] = true
-		if known := signUps[e.CustomerID]; !customer.MatchString(e.CustomerID) || known != 0 && known != e.CustomerCreatedAt {
+		if known := signUps[e.CustomerID]; !customer.MatchString(e.CustomerID) ||
+			known != 0 && known != e.CustomerCreatedAt {
 			t.Fatalf("the customer %s is long, or more than one person", e.CustomerID)
 		}
 		signUps[e.CustomerID] = e.CustomerCreatedAt

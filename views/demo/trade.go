@@ -126,7 +126,7 @@ func (t *trade) planDay(d int64) {
 	for n, second := range t.arrivalsOn(d) {
 		t.agenda[second] = []order{func(staged []Scenario) []event.Event {
 			p := t.newPurchase(second, byCustomer, t.customerAt(d, n, second))
-			p.overlooked = n == 300
+			p.overlooked = n == int(hash("overlooked", d)%500)
 			return t.buy(p, staged)
 		}}
 	}

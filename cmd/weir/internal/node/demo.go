@@ -112,7 +112,7 @@ func (n *Node) limitDemoHeap(ctx context.Context) {
 			limit = demoLoadMemory
 		}
 		metrics.Read(live)
-		debug.SetMemoryLimit(min(configured, max(limit, 2*int64(live[0].Value.Uint64()))))
+		debug.SetMemoryLimit(min(configured, max(limit, int64(live[0].Value.Uint64())*3/2)))
 	}
 }
 
