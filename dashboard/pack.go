@@ -26,6 +26,9 @@ type bundle struct {
 // entry is the script that the page begins with.
 const entry = "all.js"
 
+// lazy is esbuild's namespace for the modules that are imported on demand.
+const lazy = "lazy"
+
 // sources are the dashboard's files, with its TypeScript compiled: page.tsx is read as page.js.
 type sources struct{ fs.FS }
 
@@ -88,6 +91,13 @@ func pack(files fs.FS, name string, libraries map[string]string) (bundle, error)
 			b.OnResolve(api.OnResolveOptions{Filter: ".*"}, func(a api.OnResolveArgs) (api.OnResolveResult, error) {
 				return resolve(a, libraries)
 			})
+			// esbuild makes one script for each set of pages that share a module. If every page imports the whole
+			// shell, which is loaded anyway, that stays one script instead of dozens that compress badly.
+			b.OnLoad(api.OnLoadOptions{Filter: ".*", Namespace: lazy}, func(a api.OnLoadArgs) (api.OnLoadResult, error) {
+				root := "./" + strings.Repeat("../", strings.Count(a.Path, "/"))
+				text := fmt.Sprintf("import %q\nexport * from %q", root+name, root+a.Path)
+				return api.OnLoadResult{Contents: &text, Loader: api.LoaderJS}, nil
+			})
 			b.OnLoad(api.OnLoadOptions{Filter: ".*"}, func(a api.OnLoadArgs) (api.OnLoadResult, error) {
 				source, err := fs.ReadFile(sources{files}, a.Path)
 				if err != nil {
@@ -135,6 +145,9 @@ func resolve(a api.OnResolveArgs, libraries map[string]string) (api.OnResolveRes
 	case to == "":
 		return api.OnResolveResult{}, fmt.Errorf(
 			"unknown library %s: use a path that starts with ./ or ../, or a name from the import map in index.html", a.Path)
+	}
+	if a.Kind == api.ResolveJSDynamicImport {
+		return api.OnResolveResult{Path: to, Namespace: lazy}, nil
 	}
 	return api.OnResolveResult{Path: to, Namespace: "embedded"}, nil
 }

@@ -12,14 +12,10 @@ import { shopName } from './known.js'
 import { hasRole } from '../session.js'
 import { present } from '../store.js'
 import { caseMoney, stoppableText } from './cases/money.js'
+import { silencedText } from './silenced.js'
 import { lazy } from './lazy.js'
 
 export const Silence = lazy(() => import('./silence.js').then(m => m.Silence))
-
-export function silencedText(s: api.IncidentSilence) {
-  const t = Date.parse(s.until)
-  return 'Silenced until ' + (t < f.startOfDay(Date.now(), 1) ? f.clock(t) : f.stamp(t, 0))
-}
 
 export function Heading(props: { id?: string; title: string; note?: ComponentChildren; children?: ComponentChildren }) {
   return (

@@ -3,8 +3,8 @@ import { useState } from 'preact/hooks'
 import { h } from '../html.js'
 import { Dialog } from '../parts.js'
 import { entityOf, kindNoun } from '../say.js'
-import { DURATIONS, addEntity } from './listed.js'
-import { Form } from './metric/form.js'
+import { DURATIONS, addEntity } from './listentries.js'
+import { Form } from './form.js'
 
 interface Props {
   list: 'block' | 'allow'

@@ -19,6 +19,6 @@ export function nameOf(field: string, value: string): string {
   const [, kind] = /^(order|customer)(?:_id)?$/.exec(field) ?? []
   if (kind && !special) return shopName(`${kind}:${value}`) || value
   if (special || !CODES.test(field) || value !== value.toLowerCase()) return special ?? value
-  const words = sentence(value)
+  const words: string = sentence(value)
   return spelled(words) ?? words.replace(/\S+/g, word => spelled(word) ?? word)
 }

@@ -9,8 +9,8 @@ import { signature, tell } from '../notice.js'
 import { Dialog, Pill, sentenceOf } from '../parts.js'
 import { hasRole } from '../session.js'
 import { openIncidents } from './inbox.js'
-import { silencedText } from './items.js'
-import { Form } from './metric/form.js'
+import { silencedText } from './silenced.js'
+import { Form } from './form.js'
 
 const PATH = '/v1/silences'
 const LENGTHS = { '1h': '1 hour', '4h': '4 hours', '1d': '1 day', '7d': '1 week', '': 'Choose the start and end' }

@@ -121,7 +121,7 @@ const CHANGES: Record<string, string> = { opened: 'Case opened', alert: 'New evi
 
 export function History({ of }: { of: api.CaseDetail }) {
   // The reasons already list each rule. New evidence is only news once somebody has acted on the case.
-  const firstAction = of.history.findLastIndex(change => !change.title)
+  const firstAction = of.history.map(change => !change.title).lastIndexOf(true)
   const changes = of.history.filter((change, i) => change.what !== 'alert' || i < firstAction)
   return (
     <Panel id="p-history" title="History" span={12}>

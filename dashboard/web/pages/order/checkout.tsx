@@ -4,7 +4,9 @@ import { moment } from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Panel, Pill } from '../../parts.js'
 import { to } from '../../router.js'
+import { hasRole } from '../../session.js'
 import { Answer, amountText, why } from '../../ui/assessment.js'
+import { AllowBuyer } from '../../ui/listed.js'
 
 /** Summarizes an answer's reasons, without those that the page shows already. */
 function whyElse(answer: api.AssessmentRecord, shown: api.AssessmentReason[]) {
@@ -42,5 +44,10 @@ export const AnswersAlone = ({ list, more }: { list: api.AssessmentRecord[]; mor
         </li>
       ))}
     </ul>
+    {hasRole('analyst') && list[0].action !== 'approve' && (
+      <div class="row wrap">
+        <AllowBuyer entities={list[0].asked.entities ?? []} isStopped />
+      </div>
+    )}
   </Panel>
 )

@@ -7,8 +7,8 @@ import { tell } from '../../notice.js'
 import { Asked, Dialog, State } from '../../parts.js'
 import { hasRole } from '../../session.js'
 import { shop } from '../../shop.js'
-import { reasonOf, setSchedule } from '../../ui/metric/boards.js'
-import { Form } from '../../ui/metric/form.js'
+import { setSchedule } from '../../ui/metric/boards.js'
+import { Form, reasonOf } from '../../ui/form.js'
 
 const PERIODS = {
   daily: 'Every day, with the day before',

@@ -6,7 +6,7 @@ import { tell } from '../../notice.js'
 import { Dialog } from '../../parts.js'
 import { OVERVIEW, change, editing, idOf, merged, newSuffix, setSchedule, tellRefusal } from '../../ui/metric/boards.js'
 import type { Edit } from '../../ui/metric/boards.js'
-import { Form } from '../../ui/metric/form.js'
+import { Form } from '../../ui/form.js'
 
 interface Props {
   /** Without it, the dialog creates one. */

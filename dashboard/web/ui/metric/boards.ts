@@ -5,7 +5,7 @@ import type * as api from 'weir/api'
 import { ask, query, useLive } from '../../api.js'
 import type { Followed } from '../../follow.js'
 import { signature, tell } from '../../notice.js'
-import { sentenceOf } from '../../parts.js'
+import { reasonOf } from '../form.js'
 
 export const OVERVIEW = 'overview'
 const PATH = '/v1/boards'
@@ -73,10 +73,6 @@ export async function setSchedule(id: string, schedule?: api.BoardMail) {
   const { body } = await ask(path, { method: schedule ? 'PUT' : 'DELETE', body: schedule })
   followed?.show(body)
 }
-
-/** Explains why the server refused a change. */
-export const reasonOf = (error: Error & { problem?: Partial<api.Refusal> }): string =>
-  sentenceOf(error.problem?.errors?.[0]?.message?.replace(/^doesn't match.*/, '') || error.message)
 
 export const tellRefusal = (error: Error) => tell(reasonOf(error), { bad: true })
 

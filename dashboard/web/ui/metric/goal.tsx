@@ -8,8 +8,7 @@ import { signature, tell } from '../../notice.js'
 import { AsOf, Dialog } from '../../parts.js'
 import { shop } from '../../shop.js'
 import { titleOf } from '../figures.js'
-import { reasonOf } from './boards.js'
-import { Form } from './form.js'
+import { Form, reasonOf } from '../form.js'
 import { loadFigures, onlyCurrency, useLoaded, watermarkOf } from './load.js'
 import { periodOf } from './period.js'
 import { filterWord, whereParam } from './view.js'
@@ -60,7 +59,11 @@ function Month({ goal, view, catalogue, from }: ProgressProps & { from: number }
     )
   const figure = loaded.data?.figures[0]
   if (!loaded.data || figure?.value == null)
-    return <p class="metric-goal muted">Monthly goal{(figure || loaded.error) && ': its progress is unknown'}</p>
+    return (
+      <p class="metric-goal muted">
+        {figure || loaded.error ? 'The progress of the monthly goal is unknown' : '\u00a0'}
+      </p>
+    )
 
   const write = (n: number) => (currency ? f.moneyOf(n.toFixed(0), currency) : f.number(n))
   const value = currency ? f.major(figure.value, figure.exponent) : figure.value

@@ -24,7 +24,7 @@ import {
 } from './boards.js'
 import { DRAWINGS, drawingsOf } from './drawings.js'
 import { FieldOptions } from './fields.js'
-import { Form } from './form.js'
+import { Form } from '../form.js'
 import { useCatalogue } from './load.js'
 import { PanelChoice, firstChoice } from './panelchoice.js'
 import { boardFigure, filtersOf, showsFigure, usualTitle } from './pin.js'

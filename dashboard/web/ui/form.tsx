@@ -1,8 +1,13 @@
 // The form of a dialog that saves something, with its problem and its buttons.
 import type { ComponentChildren } from 'preact'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
-import { h } from '../../html.js'
-import { reasonOf } from './boards.js'
+import type * as api from 'weir/api'
+import { h } from '../html.js'
+import { sentenceOf } from '../parts.js'
+
+/** Explains why the server refused a change. */
+export const reasonOf = (error: Error & { problem?: Partial<api.Refusal> }): string =>
+  sentenceOf(error.problem?.errors?.[0]?.message?.replace(/^doesn't match.*/, '') || error.message)
 
 interface Props {
   /** The word on the button. */
