@@ -136,14 +136,19 @@ func TestBrowserFiltersAllPanels(t *testing.T) {
 func TestBrowserShowsTheTableBehindAChart(t *testing.T) {
 	s, _ := openShop(t)
 	p := startBrowser(t).open(s.url+"/overview?range=24h", 1280, 900)
-	p.until("the tool", `String(!!document.querySelector('[aria-label="Show Money captured as a table"]'))`, "true")
-	p.eval(`document.querySelector('[aria-label="Show Money captured as a table"]').click()`)
+	choose := func(name string) {
+		item := `[...document.querySelectorAll('[data-panel=revenue] .menu button:enabled')]
+			.find(e => e.textContent === '` + name + `')`
+		p.until(name, `String(!!`+item+`)`, "true")
+		p.eval(item + `.click()`)
+	}
+	choose("Show as a table")
 	p.until("the windows", `String(document.querySelectorAll('[aria-labelledby=p-revenue] tbody tr').length)`, "24")
 	p.until("the table in the address", address("table"), "p-revenue")
 	p.until("the week before", `/[1-9]/.test(
 		document.querySelector('[aria-labelledby=p-revenue] tbody tr:last-child').cells[3].textContent)`, "true")
 	p.eval(`URL.createObjectURL = blob => { blob.text().then(text => { window.saved = text }); return 'data:,' }`)
-	p.eval(`document.querySelector('[aria-label="Save Money captured as CSV"]').click()`)
+	choose("Save as CSV")
 	p.until("a file", `window.saved?.includes('From,To,Money captured (EUR),A week earlier (EUR)\r\n')`, "true")
 	p.until("its rows", `window.saved.match(/^2025/gm).length`, "24")
 	p.until("its last", `/^2025-03-11T12:00:00Z,2025-03-11T13:00:00Z,[\d.]+,[\d.]+\r$/m.test(window.saved)`, "true")

@@ -131,6 +131,12 @@ var examples = map[string]example{
 	"delete-panel": {paths: []string{"/v1/panels/walked?author=ann"}},
 	"check-panels": {body: `{"yaml":"panels: [{id: more, title: More, metric: orders}]"}`},
 
+	// No receiver of the walk takes boards. See TestABoardIsMailedWithItsFiguresToTheChosenReceiver.
+	"send-board": {body: `{"every":"daily","receivers":["nobody"]}`, status: http.StatusUnprocessableEntity},
+	"put-board-schedule": {paths: []string{"/v1/boards/overview/schedule?author=ann"},
+		body: `{"every":"daily","receivers":["nobody"]}`, status: http.StatusUnprocessableEntity},
+	"delete-board-schedule": {paths: []string{"/v1/boards/overview/schedule?author=ann"}, status: http.StatusNotFound},
+
 	"put-board": {paths: []string{"/v1/boards/walked?author=ann"},
 		body: `{"title":"Walked","panels":[{"id":"a","show":"chart","metric":"net_sales","width":6,"height":5}]}`},
 	"delete-board": {paths: []string{"/v1/boards/walked?author=ann"}},

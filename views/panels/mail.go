@@ -180,7 +180,9 @@ func (c *composer) get(ctx context.Context, path string, params url.Values, into
 	defer cancel()
 	defer context.AfterFunc(ctx, cancel)()
 	response := request.Ask(anonymous)
-	var state struct{ Meta struct{ Partial bool } }
+	var state struct {
+		Meta struct{ Partial, Loading bool }
+	}
 	switch status := response.Status; {
 	case ctx.Err() != nil:
 		return ctx.Err()
@@ -188,7 +190,7 @@ func (c *composer) get(ctx context.Context, path string, params url.Values, into
 		return fmt.Errorf("%s returned status %d", path, status)
 	case status != http.StatusOK:
 		return errOnlyOnBoard
-	case json.Unmarshal(response.Body, &state) == nil && state.Meta.Partial:
+	case json.Unmarshal(response.Body, &state) == nil && (state.Meta.Partial || state.Meta.Loading):
 		return errLoading
 	}
 	return json.Unmarshal(response.Body, into)

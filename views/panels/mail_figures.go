@@ -40,10 +40,23 @@ func (r *reading) of(by []string, labels map[string]string) float64 {
 		}
 	}
 	// A row may be missing because the list was cut, and sales because no order is known to be paid.
-	if r.isAverage() || len(r.Series) >= askedRows || len(r.Series) == 0 && len(r.Warnings) > 0 {
+	if r.isAverage() || len(r.Series) >= askedRows || len(r.Series) == 0 && r.caveats() != nil {
 		return math.NaN()
 	}
 	return 0
+}
+
+// caveats returns the warnings that change the figure enough to matter.
+func (r *reading) caveats() (texts []string) {
+	if r.Notes == nil {
+		return r.Warnings
+	}
+	for _, note := range r.Notes {
+		if !note.Minor {
+			texts = append(texts, note.Text)
+		}
+	}
+	return texts
 }
 
 // unrated lists the currencies that are left out.
@@ -146,7 +159,7 @@ func (c *composer) addFigure(ctx context.Context, p boardPanel) error {
 }
 
 func (c *composer) noteGaps(title string, r *reading) {
-	c.note(r.Warnings...)
+	c.note(r.caveats()...)
 	if r.unrated() != "" {
 		c.note("Amounts in " + r.unrated() + " are left out, because they have no exchange rate.")
 	}
