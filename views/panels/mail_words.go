@@ -30,6 +30,9 @@ func (c *composer) titleOf(p boardPanel) string {
 	if p.Title != "" || !p.showsFigure() {
 		return cmp.Or(p.Title, map[string]string{"stuck": "Stuck orders"}[p.Show], titleOfField(p.Show))
 	}
+	if p.Show == "table" && p.Metric == "product_sales" && slices.Equal(p.By, []string{"base_product"}) {
+		return "Top products"
+	}
 	title := titleOfField(p.Metric)
 	if c.kindOf(p.Metric) == metric.Quantiles {
 		quantile := map[string]string{"0.9": "p90", "0.95": "p95", "0.99": "p99"}[p.Quantile]

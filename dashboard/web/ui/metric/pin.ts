@@ -27,6 +27,7 @@ export const showsFigure = ({ show }: Pin) => !LISTS[show]
 /** Returns the title that a panel has unless it was given one. */
 export function usualTitle({ show, metric = '', quantile = '0.5', by = [] }: Pin) {
   if (LISTS[show]) return show === 'orders' ? 'List of orders' : LISTS[show]
+  if (show === 'table' && metric === 'product_sales' && by.join() === 'base_product') return 'Top products'
   const isQuantile = (metricOf(metric) ?? figureOf(metric))?.kind === 'quantiles'
   const name = isQuantile ? `${QUANTILES[quantile]} ${titleOf(metric).toLowerCase()}` : titleOf(metric)
   return show === 'table' && by.length ? `${name} by ${by.map(titleOf).join(' and ').toLowerCase()}` : name
