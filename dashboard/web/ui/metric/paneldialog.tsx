@@ -103,7 +103,7 @@ export function PanelDialog({ pin, board, tables = [], preview, onClose }: Props
       by: show !== 'table' ? [] : by.length ? by : view?.by.slice(0, 1),
       ...(draft.id && usualSize({ show })),
     })
-  const drawings = (by: string[]) => (metric && show === 'table' && by.length ? drawingsOf({ metric, by }) : [])
+  const drawings = (by: string[]) => (view && show === 'table' && by.length ? drawingsOf({ ...view, by }) : [])
   const drawn = (name?: string) => ({ draw: (name === 'list' ? undefined : name) as Pin['draw'] })
   function split(i: number, field: string) {
     const next = [...new Set(i ? [by[0], field] : [field, field && by[1]])].filter(Boolean)
