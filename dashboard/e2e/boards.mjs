@@ -204,7 +204,7 @@ export function boards(at) {
     }
     await page.click('.toast :text("Show")')
     await shows(page, 'the board', TITLES,
-      `Stuck orders,${title},Between stages,Payment success rate by country and method`)
+      `Stuck orders,${title},Between stages,Payment success rate by country and payment method`)
     const count = selector => `document.querySelectorAll('.board-cell${selector}').length`
     const { findings } = await shop.get('/v1/findings')
     await shows(page, 'a row for each rule', count(':first-child .item'), findings.length)
