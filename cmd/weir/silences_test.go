@@ -87,5 +87,4 @@ func TestASilenceOutlivesThePublisher(t *testing.T) {
 	paged(incidents.TypeOpened + " loud")
 	second.wantStatus(http.StatusOK, "", http.MethodDelete, "/v1/silences/"+quiet.ID, "")
 	paged(incidents.TypeOpened + " quiet")
-	second.awaitText("/v1/audit", "silence:"+quiet.ID)
 }

@@ -12,9 +12,8 @@ import { Apply, Conflict, EditButtons, Removed, Text, Versions, useDefinition } 
 import type { Subject } from '../../ui/definition.js'
 import { SALES, isOffered, shown, titleOf } from '../../ui/figures.js'
 import { openIncidents, silenced } from '../../ui/inbox.js'
-import { IncidentHistory } from '../../ui/items.js'
+import { IncidentHistory, Item } from '../../ui/items.js'
 import { AddToBoard } from '../../ui/metric/addtoboard.js'
-import { Listing } from '../../ui/listing.js'
 import { NoReceiver, Preview, conditionOf, periodWords, spanWord, subjectOf, usePreview } from '../../ui/monitor.js'
 import { Silence } from '../../ui/silence.js'
 import { withKeys } from '../../ui/yaml.js'
@@ -78,27 +77,21 @@ function List() {
                 weir already watches orders, payments and parcels.
               </State>
             ) : (
-              <Listing titles={['Monitor', 'State', ['Actions', 'sr']]}>
+              <ul class="monitor-list">
                 {all.map(m => (
-                  <tr key={m.id} class="monitor-row">
-                    <td>
-                      <a class="plain b" href={to('monitors', m.id)}>
-                        {m.title}
-                      </a>
-                      <span class="muted sm block">{m.problem || describe(m)}</span>
-                    </td>
-                    <td>
-                      <Status m={m} />
-                    </td>
-                    <td>
-                      <div class="row wrap monitor-actions">
-                        <Silence monitor={m.id} />
-                        <AlertMe metric={m.metric} saved={m} onSaved={answer.reload} />
-                      </div>
-                    </td>
-                  </tr>
+                  <Item
+                    key={m.id}
+                    icon="bell"
+                    title={m.title}
+                    href={to('monitors', m.id)}
+                    text={m.problem || describe(m)}
+                  >
+                    <Status m={m} />
+                    <Silence monitor={m.id} />
+                    <AlertMe metric={m.metric} saved={m} onSaved={answer.reload} />
+                  </Item>
                 ))}
-              </Listing>
+              </ul>
             )}
             {answer.data && !answer.data.notifies && <NoReceiver />}
           </Asked>
@@ -156,10 +149,7 @@ function One({ id }: { id: string }) {
         <span class="sp"></span>
         {m && !d.edited && hasRole('analyst') && (
           <>
-            <AddToBoard
-              name="Its incidents"
-              of={{ show: 'incidents', title: m.title, query: 'status=all&monitor=' + id }}
-            />
+            <AddToBoard of={{ show: 'incidents', title: m.title, query: 'status=all&monitor=' + id }} />
             <button class="btn" onClick={() => d.put('', withKeys(d.text, { paused: !m.paused }))}>
               {m.paused ? 'Resume monitor' : 'Pause monitor'}
             </button>

@@ -9,7 +9,7 @@ import { lazy } from '../../ui/lazy.js'
 import { hasLeft } from './details.js'
 import { orderPath } from './load.js'
 
-const AllowBuyer = lazy(() => import('../../ui/listed.js').then(m => m.AllowBuyer))
+export const AllowBuyer = lazy(() => import('../../ui/listed.js').then(m => m.AllowBuyer))
 
 type Action = api.OrderDecision['action']
 
