@@ -17,6 +17,7 @@ var procedures = map[string]string{
 	"contributing: Add a group":                    "TestEveryGroupIsFullyDescribed TestEveryGroupIsWiredAsTheTableSays",
 	"contributing: Add a preset":                   "TestTheGuidesExampleLoads TestSamplesGiveTheirFigures",
 	"checkout: Connect a checkout":                 "TestCheckoutExamplesRun",
+	"first-rule: Write one condition":              "TestDashboardInABrowser",
 	"first-rule: Make a rule from a case":          "TestBrowserWritesANewRule",
 	"reference/sinks: Ready dashboards":            "TestProvisioningFitsTogether TestDashboardsAskForWhatThereIs",
 	"kafka: Set up":                                "TestTheManualRuns",
