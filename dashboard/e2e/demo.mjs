@@ -87,7 +87,7 @@ export function demo(at) {
     await page.goto(url + '/connect')
     await shows(page, 'the providers', text('.connect-providers'), /my-shop.*WooCommerce.*Shopify.*Stripe/)
     await page.goto(url + '/inbox')
-    await shows(page, 'the card tester', text('.cases-scroll'), /198\.51\.100\.\d+[a-z]+\.[a-z]+\d+/)
+    await shows(page, 'the card tester', text('.cases-scroll'), /IP address 198\.51\.100\.\d+/)
     await page.goto(url + '/?wall=1')
     await shows(page, 'the wall', text('.wall .head'), /Demo data.*Live/)
     await shows(page, 'the outage on the wall', text('.today-caption h2'), 'Payment success rate: Card')
