@@ -176,10 +176,13 @@ export function exact(m) {
   return moneyOf((m.amount.startsWith('-') ? '-' : '') + digits.slice(0, at) + (m.exponent ? '.' + digits.slice(at) : ''), m.currency, m.exponent)
 }
 
-/** Formats a figure like `exact`, but without cents from 10,000, where they only make it harder to read. */
-export function figureMoney(m) {
-  const v = m?.currency && !m.unknown ? major(m.amount, m.exponent) : 0
-  return Math.abs(v) >= 10_000 ? moneyOf(v.toFixed(), m.currency) : exact(m)
+/**
+ * Formats a figure like `exact`, but without cents from 10,000, where they only make it harder to read. If the
+ * `largest` amount of a list drops its cents, all do, so that their digits line up.
+ */
+export function figureMoney(m, largest = 0) {
+  if (!m?.currency || m.unknown || major(Math.max(Math.abs(m.amount), largest), m.exponent) < 10_000) return exact(m)
+  return moneyOf(String(Math.round(major(m.amount, m.exponent))), m.currency)
 }
 
 /** A decimal text in a currency. */

@@ -46,9 +46,10 @@ function BestSellers({ day, start }: Props) {
     .map(({ labels: { [PRODUCT]: name }, points }) => {
       const size = Number(points[0]?.value ?? 0)
       const href = ordersLink({ metric, source: 'facts', where: { [PRODUCT]: name }, ...range })
-      return { name, href, size, text: writer(sales.answer)(size) }
+      return { name, href, size }
     })
     .sort((a, b) => b.size - a.size)
+    .map((row, _, [best]) => ({ ...row, text: writer(sales.answer, best.size)(row.size) }))
   const all = (
     <a class="link sm" href={'/reports/products?' + query(range)}>
       All products

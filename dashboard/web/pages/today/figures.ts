@@ -165,7 +165,7 @@ export function useTotals(day: Day) {
 export type Totals = ReturnType<typeof useTotals>
 
 /** Returns a function that writes the values of a response. With `top`, it writes a tick of an axis. */
-export function writer(answer: api.Answer | null) {
+export function writer(answer: api.Answer | null, largest = 0) {
   const currency = answer?.series[0]?.labels.currency ?? shop.value.base_currency
   const known = catalogue.value.overview.currencies.find((c: Labels) => c.currency === currency)
   const exponent = answer?.series[0]?.exponent ?? known?.exponent ?? 2
@@ -176,7 +176,7 @@ export function writer(answer: api.Answer | null) {
     if (answer?.unit !== 'money') return f.number(value)
     return top
       ? f.moneyAxis(value, currency, exponent, top)
-      : f.figureMoney({ amount: value.toFixed(0), currency, exponent })
+      : f.figureMoney({ amount: value.toFixed(0), currency, exponent }, largest)
   }
 }
 

@@ -8,7 +8,7 @@ type Amounts = Pick<api.CaseSummary, 'at_risk' | 'stoppable' | 'held'>
 
 /** Returns the amount, followed by those in currencies without an exchange rate: "€120.00 + ¥5,000". */
 export function caseMoney(m: api.CaseMoney) {
-  const all = [...(m.unknown ? [] : [m]), ...(m.unconverted ?? [])].map(f.figureMoney)
+  const all = [...(m.unknown ? [] : [m]), ...(m.unconverted ?? [])].map(one => f.figureMoney(one))
   if (all.length > 2) return `${all[0]} + ${all.length - 1} currencies`
   return all.join(' + ') || 'Unknown amount'
 }

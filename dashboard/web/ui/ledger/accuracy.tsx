@@ -7,7 +7,7 @@ import { plural } from '../../say.js'
 import { Proportion, percentOf } from './figures.js'
 
 function Orders({ of: { orders, money, no_total } }: { of: api.OrderTotals }) {
-  const all = [...money.map(f.figureMoney), ...(no_total ? [`${f.number(no_total)} without a total`] : [])]
+  const all = [...money.map(one => f.figureMoney(one)), ...(no_total ? [`${f.number(no_total)} without a total`] : [])]
   return (
     <td class="r">
       {f.number(orders)}

@@ -225,7 +225,6 @@ export function formatOf({ unit }: { unit: string }, { currency, exponent }: Cur
     if (unit === 'ratio') return f.percentText(value, top != null && top >= 0.1 ? 0 : 1)
     if (unit !== 'money') return f.number(value, Math.abs(value) < 10 ? 1 : 0)
     if (top != null) return f.moneyAxis(value, currency, exponent, top)
-    if (f.major(largest, exponent) >= 10_000) return f.moneyOf(String(Math.round(f.major(value, exponent))), currency)
-    return f.figureMoney({ amount: BigInt(Math.round(value)).toString(), currency, exponent })
+    return f.figureMoney({ amount: BigInt(Math.round(value)).toString(), currency, exponent }, largest)
   }
 }
