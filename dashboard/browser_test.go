@@ -130,13 +130,13 @@ func TestBrowserShowsWhatChanges(t *testing.T) {
 	p.until("payment success", tileOf("Payment success"), "95.0%")
 	p.until("the freshness chip", `document.querySelector('.fresh').textContent.split('·')[0]`, "Live")
 	p.until("both charts", `document.querySelectorAll('.band-chart > svg').length`, "2")
-	p.until("the funnel", `[...document.querySelectorAll('.fun b')].map(e => e.textContent).slice(0, 3).join(' ')`, "1,800 50.0% 900")
+	p.until("the funnel", `[...document.querySelectorAll('.fun b')].map(e => e.textContent).slice(0, 2).join(' ')`, "1,800 900")
 	p.until("categories", `document.querySelector('.board-rows li').textContent`, "Outdoor€3,000.00")
 
 	put("revenue", 0, 1, 1_50, "card", "eu", "DE", "EUR")
 	p.until("revenue after a capture", tileOf("Money captured"), "€6,001.50")
 	put("funnel", 2, 10, 0, "paid", "eu", "DE")
-	p.until("the funnel after ten payments", `[...document.querySelectorAll('.fun b')].map(e => e.textContent)[2]`, "910")
+	p.until("the funnel after ten payments", `[...document.querySelectorAll('.fun b')].map(e => e.textContent)[1]`, "910")
 
 	p.pick("Currency", "USD")
 	p.until("dollars apart from euros", tileOf("Money captured"), "$420.00")
@@ -201,7 +201,7 @@ func TestBrowserShowsAnEmptyShop(t *testing.T) {
 	p.visit(s.url + "/")
 	p.until("its Home", `document.querySelector('.today-state')?.textContent`, "Imported")
 	s.Imported(&table.Imports{ImportedToMs: now.UnixMilli(), LiveMs: now.UnixMilli()})
-	p.until("a live event", `document.querySelector('h1').textContent`, "Everything is normal")
+	p.until("a live event", `document.querySelector('h1').textContent`, "Sales are normal")
 }
 
 // A shop in which nothing happens is told from one that is not counted: the newest row is as old in both.

@@ -9,22 +9,18 @@ func TestPageCalculationsAndFormatting(t *testing.T) {
 	p := startBrowser(t).open(s.url+"/nowhere", 300, 300) // a page with the import map
 	p.until("the page to load", `document.readyState`, "complete")
 	p.eval(`(async () => {
-		const [m, say, f, flow, csv, funnel, goal, boards] = await Promise.all(['model', 'say', 'format', 'flow', 'csv',
-			'pages/overview/funnel', 'ui/metric/goal', 'ui/metric/boards'].map(name => import('/' + name + '.js')))
+		const [m, say, f, flow, csv, goal, boards] = await Promise.all(['model', 'say', 'format', 'flow', 'csv',
+			'ui/metric/goal', 'ui/metric/boards'].map(name => import('/' + name + '.js')))
 		const span = (name, now) => m.spanOf(name, Date.parse(now)).map(m.minuteOf)
-		const paid = (now, before, young) =>
-			funnel.stepsOf({ created: 10, paid: now }, { created: 10, paid: before }, { paid: young })[1].moved
 		const merged = (...three) => { try { return boards.merged(...three) } catch { return 'conflict' } }
 		const inZone = (zone, run) => {
 			f.zoneBy(() => false, () => zone)
 			try { return run() } finally { f.zoneBy(() => false, () => 'UTC') }
 		}
 		const at = minutes => new Date(minutes * 60e3).toISOString()
-		const young = (counts, after) => funnel.youngShare(
-			counts.map((count, i) => ({ count, start: at(2 * i), end: at(2 * i + 2) })), after * 60e3, 9e6)
 		const late = (...events) => m.lateness(events.map(([time, arrived], i) =>
 			({ type: i ? 'payment.captured' : 'order.created', time: at(time), arrived_at: at(arrived) })))
-		Object.assign(window, { m, say, f, flow, csv, funnel, goal, span, paid, merged, inZone, late, young })
+		Object.assign(window, { m, say, f, flow, csv, goal, span, merged, inZone, late })
 	})()`)
 	p.until("the modules to load", `String(!!window.m)`, "true")
 	for _, c := range []struct{ name, expression, want string }{
@@ -44,12 +40,6 @@ func TestPageCalculationsAndFormatting(t *testing.T) {
 			feature: 'since_first(order.created by device, 30d)', threshold: '3h' }).what)`,
 			`["This is the device’s first order in 30 d","The device’s first order in 30 d was 2 h earlier"]`},
 
-		{"funnel hides a drop that recent orders explain", `paid(5, 10, 0.6)`, `0`},
-		{"funnel shows a larger drop", `paid(5, 10, 0.1)`, `-0.5`},
-		{"funnel shows a rise", `paid(10, 5, 0.6)`, `0.5`},
-		{"share of recent orders", `young([5, 5], 3)`, `0.25`},
-		{"most orders are recent after a rush", `young([1, 9], 2)`, `0.9`},
-		{"old range has no recent orders", `young([5, 5], 100)`, `0`},
 
 		{"a goal's pace", `[0.5, 10, 40].map(days => goal.paceOf(900, 0, 30 * 864e5, days * 864e5).forecast)`,
 			`[null,2700,900]`},

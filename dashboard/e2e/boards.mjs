@@ -196,6 +196,7 @@ export function boards(at) {
       ['/reports/delivery', 'Between stages'], ['/', 'Payments that succeed']]) {
       await page.goto(shop.url + path)
       if (!name) await page.waitForSelector('.alert-table')
+      if (path === '/') await page.locator('.today-more').evaluate(fold => { fold.open = true })
       if (name === 'Between stages') await choose(page, '[aria-labelledby=p-between]', 'Add to board')
       else await page.click(name ? `[aria-label="Add to board: ${name}"]` : 'header :text("Add to board")')
       await page.selectOption('dialog [aria-label=Board]', 'ops')

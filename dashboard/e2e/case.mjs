@@ -90,6 +90,7 @@ export function casePage(at) {
     await shows(page, 'the second page', count(members), 20)
     assert.equal(await page.evaluate('document.activeElement.ariaLabel'), 'Next customers')
 
+    await page.click('.case-details summary')
     await page.click('button[aria-label="Next orders"]')
     await shows(page, 'the range', text(panel('orders') + ' .case-range'), '11–20 of 120')
     await page.click('button:has-text("Not shipped")')

@@ -206,7 +206,7 @@ export const Person = ({ name, mine }) => name ? html`<span class="who" title=${
 export function EntityLink({ of, full }) {
   const { kind, id } = entityOf(of), name = extras.value.shopName?.(of)
   return html`<a class="link" href=${to(...entityPath(of))} title=${kindWord(kind) + ' ' + id}
-    >${name && name !== id ? name : full ? id : short(id)}</a>`
+    >${name && name !== id ? name : full ? id : short(id, kind === 'customer' ? 24 : 14)}</a>`
 }
 
 /**

@@ -89,13 +89,17 @@ export function ordersAt(watermark = watermarkOf(fresh.peek())) {
   const oldest = Date.parse(facts.value?.first_order ?? ''), counted = openedAt()
   const first = oldest && !(counted && oldest - counted > DAY) ? oldest : counted
   const stored = oldest ? Math.max(Date.parse(facts.value.kept_since ?? '') || 0, oldest > first ? oldest : 0) : Infinity
-  return { first, last: lastOrder(watermark), stored }
+  // An export's last parcels leave after its last order. As on Home, their days don't count as days without sales.
+  const newest = Date.parse(facts.value?.last_order ?? '')
+  const hasEnded = shop.value.imports_only && newest < startOfDay(watermark) && Date.now() >= startOfDay(watermark, 1)
+  return { first, last: hasEnded ? newest : lastOrder(watermark), stored }
 }
 
 /** Returns the name of the range that a page opens with: its own, unless that has too few orders. */
 function usualRange() {
   const own = pageOf(route.value.path[0])?.range, enough = catalogue.value.overview.range
-  if (ordersAt().last) return 'all'
+  if (lastOrder(watermarkOf(fresh.peek()))) return 'all'
+  if (own === '30d' && catalogue.value.overview.demo) return enough // it has no earlier 30 days to compare with
   const hasWeeks = ordersAt().first < watermarkOf(fresh.peek()) - 14 * DAY
   if (route.value.path[0] === 'overview' && enough === '7d' && hasWeeks && !catalogue.value.overview.demo)
     return '30d' // a week of a small shop is mostly chance

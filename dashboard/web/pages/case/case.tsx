@@ -85,6 +85,7 @@ function Sheet({ of, id, path }: { of: api.CaseDetail; id: string; path: string 
   const c = of.case
   // The lists are reloaded when any of this changes.
   const version = JSON.stringify([c.revision, c.status, c.counts, c.at_risk, c.held, of.orders.items, of.shared.items])
+  const isRing = c.counts.members > 1 // its customers and its orders are much the same list
   const lists = { of, path, version }
   return (
     <>
@@ -93,11 +94,11 @@ function Sheet({ of, id, path }: { of: api.CaseDetail; id: string; path: string 
       <div class="grid">
         <div class="c8 col case-stack">
           <Reasons of={of.reasons} />
-          <Lanes {...lists} />
-          <Orders {...lists} />
+          {isRing ? <Lanes {...lists} /> : <Orders {...lists} />}
           <details class="fold case-details">
-            <summary>Details</summary>
+            <summary>{isRing ? 'Orders and details' : 'Details'}</summary>
             <div class="col case-stack">
+              {isRing ? <Orders {...lists} /> : <Lanes {...lists} />}
               {of.days.length > 1 && <Days of={of.days} />}
               <Alerts {...lists} />
               <Blocked of={of} />

@@ -66,8 +66,8 @@ export function Lanes({ of, path, version }: { of: api.CaseDetail; path: string;
               <tbody>
                 {rows.map(({ member, dots, fold }, i) => (
                   <tr key={(fold ? 'fold ' : '') + member.entity}>
-                    {lanes.map((link, lane) => (
-                      <Dot kind={entityOf(link.entity).kind} lane={lane} dots={dots} rowsBelow={ends[lane] - i} />
+                    {lanes.map((_, lane) => (
+                      <Dot lane={lane} dots={dots} rowsBelow={ends[lane] - i} />
                     ))}
                     {fold ? (
                       <Fold of={fold} open={unfolded.includes(member.entity)} onToggle={() => toggle(member.entity)} />
@@ -90,7 +90,7 @@ function LaneHead({ link }: { link: api.CaseLink }) {
   const { kind } = entityOf(link.entity)
   const label = `${kindWord(kind)} ${nameOf(link)}, ${plural(link.members, 'customer')}`
   return (
-    <th class="case-lane" data-kind={kind}>
+    <th class="case-lane">
       <a href={hrefOf(link)} title={label}>
         <Icon name={kindIcon(kind)} />
         <small class="sm" aria-hidden="true">
@@ -103,7 +103,7 @@ function LaneHead({ link }: { link: api.CaseLink }) {
 }
 
 /** Draws one cell of a lane. `rowsBelow` is the distance to the lane's last dot. */
-function Dot({ kind, lane, dots, rowsBelow }: { kind: string; lane: number; dots: number[]; rowsBelow: number }) {
+function Dot({ lane, dots, rowsBelow }: { lane: number; dots: number[]; rowsBelow: number }) {
   const [first, last] = [dots[0], dots[dots.length - 1]]
   const classes = [
     'case-lane',
@@ -114,7 +114,7 @@ function Dot({ kind, lane, dots, rowsBelow }: { kind: string; lane: number; dots
     lane === last && 'case-across-end',
   ]
   return (
-    <td class={classes.filter(Boolean).join(' ')} data-kind={kind}>
+    <td class={classes.filter(Boolean).join(' ')}>
       {dots.includes(lane) && <span class="case-dot" role="img" aria-label="used" />}
     </td>
   )

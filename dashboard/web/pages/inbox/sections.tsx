@@ -7,6 +7,7 @@ import { tell } from '../../notice.js'
 import { AsOf, Asked, State } from '../../parts.js'
 import { to } from '../../router.js'
 import { prose } from '../../say.js'
+import { shop } from '../../shop.js'
 import { openCases } from '../../store.js'
 import { isDemoLoading } from '../../ui/demo.js'
 import {
@@ -32,7 +33,6 @@ export function Kinds({ current }: { current: Kind }) {
   const counts: Record<string, number | undefined> = {
     incidents: openIncidents.value.data?.incidents.length,
     cases: openCases.value?.total,
-    stuck: stuck.value.data?.findings.reduce((n, row) => n + (row.orders || row.alerts), 0),
     suggestions: suggestions.value.filter(s => !isHidden(s)).length,
   }
   return (
@@ -102,7 +102,9 @@ export function Rest() {
       {unsure ? <Asked of={unsure} /> : <AsOf of={sources} />}
       {!unsure && !toDo.value && (
         <State icon="check" title={title} height={240}>
-          Incidents, cases, stuck orders and weir’s suggestions appear here.
+          {shop.value.imports_only
+            ? 'Once your shop sends live orders, weir reports fraud and drops in sales here.'
+            : 'Incidents, cases, stuck orders and weir’s suggestions appear here.'}
         </State>
       )}
       <Suggestions />

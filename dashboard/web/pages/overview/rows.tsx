@@ -27,7 +27,7 @@ export function Rows({ frame, view: asked, catalogue, note }: FigureProps) {
   const ordersOf = useOrdersLink(view)
   const { data } = loaded
   const isComparable = metric.unit !== 'money' || !by.includes('currency')
-  const all = rank(view, data?.figures ?? [], null).filter(r => r.count || r.base)
+  const all = rank(view, data?.figures ?? [], null).filter(r => r.count || r.value)
   // The highest averages are those of few events, so averages are sorted by their events.
   const size = (r: Row) => (isAverage(view) || !isComparable ? r.count : (r.value ?? 0))
   all.sort((a, b) => size(b) - size(a))

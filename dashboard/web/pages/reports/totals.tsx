@@ -3,6 +3,7 @@ import * as f from '../../format.js'
 import { h } from '../../html.js'
 import { AsOf, Asked, Panel } from '../../parts.js'
 import { facts, figureOf } from '../../range.js'
+import { route, set } from '../../router.js'
 import { plural } from '../../say.js'
 import { shop } from '../../shop.js'
 import { AddToBoard } from '../../ui/metric/addtoboard.js'
@@ -61,9 +62,10 @@ export function Tile(props: { scope: Scope; of: Measure; totals: Totals; href: s
     <div class="panel tile" aria-busy={!data}>
       <AsOf of={[props.totals]} />
       <div class="k ell">
-        <a class="cover" href={href} aria-current={isCurrent || undefined}>
+        <a class="cover" href={href} aria-current={isCurrent || undefined} title={figureOf(of.name)?.description}>
           {of.title}
         </a>
+        {of.name === 'average_order_value' && <span class="muted"> before refunds</span>}
       </div>
       <AddToBoard name={of.title} of={{ show: 'number', ...pinOf(view), range: of.allTime ? 'all' : undefined }} />
       <div class="v">
@@ -130,6 +132,7 @@ export function Statement({ scope, lines, totals }: { scope: Scope; lines: Lines
     ([, name]) => data?.figures[name] && !isRounding(scope, name, data.figures[name].value ?? 0),
   )
   const { unpaid_orders: unpaid, unpaid_value: owed } = data?.figures ?? {}
+  const isWhole = route.value.params.has('captured')
   const title = 'Sales statement'
   const pin = useTablePin('statement', title, scope.view.where)
   return (
@@ -139,6 +142,13 @@ export function Statement({ scope, lines, totals }: { scope: Scope; lines: Lines
       title={title}
       {...pin}
       about={about}
+      footer={
+        !isWhole && (
+          <button class="link sm" onClick={() => set({ captured: '1' })}>
+            Compare with the money captured
+          </button>
+        )
+      }
       of={[{ ready: !!data }]}
       table={() => fileOf(scope, [...lines, ...rest], data!)}
     >
@@ -148,7 +158,7 @@ export function Statement({ scope, lines, totals }: { scope: Scope; lines: Lines
             {shown.map(([sign, name]) => {
               const [of, figure] = [measureOf(name), data!.figures[name]!]
               return (
-                <tr key={name} class={sign === '=' ? 'b' : ''}>
+                <tr key={name} hidden={!isWhole && rest.some(line => line[1] === name)} class={sign === '=' ? 'b' : ''}>
                   <th scope="row" title={figureOf(name)?.description}>
                     <span class="muted">{sign}</span>
                     {of.title}

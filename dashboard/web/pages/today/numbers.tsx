@@ -35,7 +35,7 @@ export function Numbers({
       of={Object.values(totals).map(row => row.asked)}
       controls={
         totals[SALES] && (
-          <a class="link sm today-bridge" href={reportLink(day)}>
+          <a class="link sm today-bridge" href={reportLink(day) + '&captured=1'}>
             From sales to money captured
           </a>
         )

@@ -212,10 +212,13 @@ function Report(props: Props) {
           {hasRole('admin') && <Setup isEmpty={false} />}
           <Earlier day={day} incidents={resolved.filter(i => i.id !== id)} />
           {!byDay && (
-            <div class="grid">
-              <Numbers day={day} totals={totals} span={matrix ? 7 : 12} isAlarmed={isAlarmed} />
-              {matrix && <Matrix day={day} incidents={open} />}
-            </div>
+            <details class="fold today-more" open={open.length > 0 || isAlarmed}>
+              <summary>More figures</summary>
+              <div class="grid">
+                <Numbers day={day} totals={totals} span={matrix ? 7 : 12} isAlarmed={isAlarmed} />
+                {matrix && <Matrix day={day} incidents={open} />}
+              </div>
+            </details>
           )}
         </>
       )}

@@ -199,7 +199,7 @@ function judge({ list, day, resolved, totals, isSmall }: Props, recent: ReturnTy
       ? `Back to normal since ${f.clock(ended)}`
       : lows.length
         ? 'Orders are coming in normally'
-        : 'Everything is normal'
+        : 'Sales are normal'
   return { tone: 'good', icon: 'check', state: 'Normal', headline, text }
 }
 

@@ -30,7 +30,7 @@ export const subjectOf = (c: api.CaseSummary): Subject => ({
 const BUTTONS: { action: Action; word: string; key: string; fits: (status: string) => boolean; style?: string }[] = [
   { action: 'assign', word: 'Assign to me', key: 'i', fits: s => !isDecided(s), style: 'ghost' },
   { action: 'snooze', word: 'Snooze', key: 's', fits: s => !isDecided(s), style: 'ghost' },
-  { action: 'close', word: 'Close', key: 'e', fits: s => !isDecided(s), style: 'ghost' },
+  { action: 'close', word: 'Close case', key: 'e', fits: s => !isDecided(s), style: 'ghost' },
   { action: 'reopen', word: 'Reopen', key: 'r', fits: s => isDecided(s) || s === 'snoozed' },
   { action: 'false_positive', word: 'Not fraud', key: 'f', fits: s => !isDecided(s) || s === 'confirmed' },
   { action: 'confirm', word: 'Block', key: 'b', fits: s => !isDecided(s), style: 'dan' },

@@ -2,16 +2,17 @@
 import { Fragment, h } from '../../html.js'
 import { Delta, points, relative } from '../../parts.js'
 import { Behind } from '../notes.js'
-import type { Row } from './ranking.js'
+import { type Row, isUnsettled } from './ranking.js'
 import { formatOf } from './view.js'
 import type { View } from './view.js'
 
-/** Shows how far a value is from its base. Only differences that chance doesn't explain get a colour. */
+/** Shows how far a value is from its base. In a list, only differences that chance doesn't explain get a colour. */
 export function Change({ view, row: { value, base, clear } }: { view: View; row: Row }) {
   if (value == null || base == null) return null
   const isRate = view.metric.unit === 'ratio'
-  const v = isRate || !base ? value - base : (value - base) / Math.abs(base)
-  const text = isRate ? points(v) : base ? relative(v) : value ? 'new' : ''
+  if (!isRate && !base) return null
+  const v = isRate ? value - base : (value - base) / Math.abs(base)
+  const text = isRate ? points(v) : relative(v)
   return <Delta v={v} text={text} good={clear ? (view.worse === 'up' ? -1 : 1) : 0} muted={!clear} />
 }
 
@@ -19,7 +20,7 @@ export function Change({ view, row: { value, base, clear } }: { view: View; row:
 export const Versus = ({ view, row, when, href }: { view: View; row: Row; when?: string; href?: string | false }) =>
   row.base == null ? null : (
     <>
-      <Change view={view} row={row} />{' '}
+      <Change view={view} row={{ ...row, clear: row.clear || !(row.normal || isUnsettled(view)) }} />{' '}
       <span class="muted sm" title={when}>
         vs {row.normal && 'a normal '}
         <Behind href={href}>
