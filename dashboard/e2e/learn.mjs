@@ -1,7 +1,7 @@
 // From a file of chargebacks to rules and a model in shadow, the ledger and the printed report. It needs its own weir.
 import test from 'node:test'
 import assert from 'node:assert/strict'
-import { accessible, close, fits, mock, open, shows, text } from './browser.mjs'
+import { accessible, close, fits, mock, open, openIn, shows, text } from './browser.mjs'
 import { labelledShop } from './labelled.mjs'
 import { openTab } from './pages.mjs'
 import { until } from './shop.mjs'
@@ -64,6 +64,9 @@ export function learn(at) {
       await shows(page, 'the outcome', text('.order-outcome'), /^Fraud Known since .*uploaded file/)
       await shows(page, 'the timeline', text('.lrow:last-child .ct'), 'Outcome: fraudfrom an uploaded file')
       await check(page, 'a labelled order')
+      const draft = await openIn(page.context(), shop.url + await page.getAttribute('.order-actions a', 'href'))
+      await shows(draft, 'a rule from the order', text('.condition [role=status]'), /^Review if .*(country|total) is/)
+      await draft.close()
     })
 
     const frauds = orders.filter(o => o.isFraud)

@@ -8,7 +8,7 @@ import { Shop, until } from './shop.mjs'
 const texts = selector => `[...document.querySelectorAll('${selector}')].map(e => e.textContent.trim()).join('; ')`
 const times = (n, word) => Array(n).fill(word).join('; ')
 const RING = 6
-const STATE = texts('.order-risk .pill'), ACTIONS = texts('.order-actions .btn')
+const STATE = texts('.order-risk .pill'), ACTIONS = texts('.order-actions button.btn')
 const IN_CASE = texts('[aria-labelledby=p-orders] td:nth-child(5)')
 const UNSHIPPED = texts('.case-figures > :first-child > *')
 const HELD = texts('.ledger-prevented .kpis > :first-child > *')

@@ -1,15 +1,15 @@
 // The buttons that hold an order, release it, mark it as fraud and allow its buyer.
 import { useState } from 'preact/hooks'
 import type * as api from 'weir/api'
+import { query } from '../../api.js'
 import { Fragment, h } from '../../html.js'
 import { undoLast, useKeys, who } from '../../notice.js'
 import { Confirm } from '../../ui/cases/confirm.js'
 import { undo } from '../../ui/cases/decide.js'
-import { lazy } from '../../ui/lazy.js'
+import { AllowBuyer } from '../../ui/listed.js'
 import { hasLeft } from './details.js'
 import { orderPath } from './load.js'
-
-export const AllowBuyer = lazy(() => import('../../ui/listed.js').then(m => m.AllowBuyer))
+import { traitsOf } from './traits.js'
 
 type Action = api.OrderDecision['action']
 
@@ -54,6 +54,11 @@ export function Actions({ of, decisions }: { of: api.Order; decisions: api.PastO
           ))}
         {(isStopped || of.risk_reasons?.some(r => r.source === 'list')) && (
           <AllowBuyer entities={buyerOf(of)} {...{ isStopped, note }} />
+        )}
+        {of.outcome?.outcome === 'fraud' && (
+          <a class="btn" href={'/rules/new?' + query({ if: traitsOf(of) })}>
+            Make a rule from this
+          </a>
         )}
         {last && (
           <button class="btn ghost" onClick={undoOnce}>

@@ -1,10 +1,13 @@
 // The chart of a report's chosen tile.
-import { h } from '../../html.js'
+import { useState } from 'preact/hooks'
+import { Fragment, h } from '../../html.js'
 import { go, to } from '../../router.js'
+import { hasRole } from '../../session.js'
+import { AlertDialog } from '../../ui/metric/alertme.js'
 import { MetricChart } from '../../ui/metric/chart.js'
 import { zoom } from '../../ui/metric/controls.js'
 import { useWhy } from '../../ui/metric/explain.js'
-import { pinOf } from '../../ui/metric/view.js'
+import { byLabel, pinOf } from '../../ui/metric/view.js'
 import type { Measure } from './measures.js'
 import { usePin, viewOf } from './values.js'
 import type { Scope } from './values.js'
@@ -24,19 +27,31 @@ export function Chart({ scope, of, span, warnings, carry }: Props) {
     carry(to('explore', of.name), { range: view.range, compare: view.compare, ...changes })
   const pin = usePin({ show: 'chart', ...pinOf(view) })
   const why = useWhy(view, scope.catalogue, changes => go(explore(changes), false))
+  const [isMonitoring, setMonitoring] = useState(false)
+  const monitor = hasRole('analyst') && { label: 'Monitor this', icon: 'bell', onClick: () => setMonitoring(true) }
   return (
-    <MetricChart
-      id="p-chart"
-      title={of.title}
-      view={view}
-      catalogue={scope.catalogue}
-      span={span}
-      note={warnings}
-      bare
-      controls={pin.controls}
-      menu={[{ label: 'Open in Explore', icon: 'search', href: explore() }, ...pin.menu]}
-      onPick={zoom}
-      {...why}
-    />
+    <>
+      <MetricChart
+        id="p-chart"
+        title={of.title}
+        view={view}
+        catalogue={scope.catalogue}
+        span={span}
+        note={warnings}
+        bare
+        controls={pin.controls}
+        menu={[{ label: 'Open in Explore', icon: 'search', href: explore() }, monitor, ...pin.menu]}
+        onPick={zoom}
+        {...why}
+      />
+      {isMonitoring && (
+        <AlertDialog
+          metric={view.metric.name}
+          where={byLabel(view.where)}
+          quantile={Number(view.quantile)}
+          onClose={() => setMonitoring(false)}
+        />
+      )}
+    </>
   )
 }

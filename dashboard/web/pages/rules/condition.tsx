@@ -1,10 +1,11 @@
 // Edits a rule as one sentence: "Review if total is over 500". It changes the rule's YAML, so the rule is checked,
 // tested and saved like any other.
 import type { ComponentChildren } from 'preact'
-import { useState } from 'preact/hooks'
+import { useEffect, useState } from 'preact/hooks'
 import type * as api from 'weir/api'
 import { h } from '../../html.js'
 import { sentenceOf } from '../../parts.js'
+import { route } from '../../router.js'
 import { shop } from '../../shop.js'
 import { offerAt, useCompletion } from '../../ui/completion.js'
 import type { Edited } from '../../ui/definition.js'
@@ -95,6 +96,10 @@ export function Condition({ d, control }: { d: Edited; control: ComponentChildre
     setTyped({ text: text.replace(ACTION_WORD, ''), when })
     set({ action })
   }
+  useEffect(() => {
+    const start = route.value.params.get('if')
+    if (d.fresh && start && !when) type(start)
+  }, [])
   const completion = useCompletion(true, type, suggest)
   return (
     <section class="panel c7 condition" aria-labelledby="p-def">

@@ -46,7 +46,7 @@ function Frame({ of, render }: { of: Loaded; render: (ledger: api.Ledger) => Com
         <h2 id="p-ledger">Results</h2>
         {ledger && (
           <p>
-            {plural(ledger.orders.total, 'order')}, {dateOf(Date.parse(ledger.from))} to{' '}
+            {plural(ledger.orders.total, 'live order')}, {dateOf(Date.parse(ledger.from))} to{' '}
             {dateOf(Date.parse(ledger.to) - 1)}
             {ledger.unjudged.orders > 0 && `; ${plural(ledger.unjudged.orders, 'fraudulent order')} not judged`}
           </p>
@@ -89,7 +89,23 @@ function Figures({ of, ledger, name, sum }: FiguresProps) {
       <Figure name="Fraud stopped" note={plural(of.stopped.orders, 'order')}>
         <Amount of={of.stopped} />
       </Figure>
-      <Figure name={name} note={plural(sum.orders, 'order')}>
+      <Figure
+        name={name}
+        note={
+          <>
+            {plural(sum.orders, 'order')}
+            {sum.orders > 0 && (
+              <>
+                {' '}
+                ·{' '}
+                <a class="link b" href="/orders?outcome=fraud&risk_status=approved">
+                  See approved fraud
+                </a>
+              </>
+            )}
+          </>
+        }
+      >
         <Amount of={sum} />
       </Figure>
       <Figure

@@ -8,6 +8,7 @@ import { signature, tell } from '../../notice.js'
 import { Dialog, sentenceOf } from '../../parts.js'
 import type { Where } from '../../links.js'
 import { figureOf } from '../../range.js'
+import { amountOf } from '../../say.js'
 import { metricOf } from '../../store.js'
 import { fieldIn } from './fields.js'
 import { Filters } from './filters.js'
@@ -221,6 +222,10 @@ function Form({ view: { metric: info, where, worse }, quantile, saved, onSaved, 
           <input required maxLength={MAX_TITLE} value={name} onInput={e => setTitle(e.currentTarget.value)} />
         </span>
       </label>
+      <p class="muted">
+        weir checks every {!stock && amountOf(monitor.for)! > 86400 ? 'hour' : 'minute'}. Incidents appear in the Inbox
+        and on Home.
+      </p>
       {book.data && !book.data.notifies && <NoReceiver />}
       {failure && (
         <p class="warn" role="alert">
