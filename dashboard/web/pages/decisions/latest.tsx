@@ -15,8 +15,8 @@ const PAGE_SIZE = 15
 const FILTERS: Record<string, [title: string, params: object]> = {
   '': ['All', {}],
   stopped: ['Not approved', { action: 'review,challenge,block' }],
-  fallback: ['Not fully checked', { fallback: true }],
-  differs: ['Changed afterward', { differs: true }],
+  fallback: ['Unchecked', { fallback: true }],
+  differs: ['Changed', { differs: true }],
 }
 
 /** Links to an answer's details, which open above the page as it is. */

@@ -1,5 +1,4 @@
 // How many of the range's orders have reached each stage.
-import type * as api from 'weir/api'
 import * as f from '../../format.js'
 import { h } from '../../html.js'
 import { Asked, Panel, State } from '../../parts.js'
