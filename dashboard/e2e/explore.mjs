@@ -130,7 +130,7 @@ export function explore(at) {
         sliding: [...new Set(['09:00', '09:01'].map(clock =>
           chartPath(view('orders', 'count', '', 'compare=none'),
             period('UTC', `2026-03-10T${clock}:30Z`, 'range=1h'))))],
-        rates: unsaid(['USD', 'GBP, USD', 'CHF'].map(noRate), [noRate('CHF')]).join() === noRate('GBP, USD'),
+        rates: unsaid(['USD', 'GBP, USD', 'CHF'].map(codes => noRate(codes)), [noRate('CHF')]).join() === noRate('GBP, USD'),
         lastWeek: span(period('UTC', '2026-03-10T09:00Z', 'range=last-week')),
         weekLastYear: ['range=week', 'from=2026-12-28&to=2027-01-03', 'from=2026-12-14&to=2027-01-03&step=week']
           .map(range => before('2027-01-02T09:00Z', range, 'year')),

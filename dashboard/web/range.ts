@@ -3,6 +3,7 @@ import { signal } from '@preact/signals'
 import type * as api from 'weir/api'
 import { query } from './api.js'
 import { pageOf, route } from './router.js'
+import { shop } from './shop.js'
 
 /** The response of GET /v1/facts. store.js keeps it current, and asks for it before any page is drawn. */
 export const facts = signal<api.FactCatalogue | null>(null)
@@ -20,6 +21,12 @@ const STOPPED_MS = 3 * 86400e3
 export function lastOrder(watermark: number) {
   const last = Date.parse(facts.value?.last_order ?? '')
   return watermark - last > STOPPED_MS ? last : 0
+}
+
+/** Returns how far the figures reach. After an import, the watermark takes a while to reach the last order. */
+export function reached(watermark: number) {
+  const last = Date.parse(facts.value?.last_order ?? '')
+  return shop.value.imports_only && last > watermark && last < Date.now() ? last : watermark
 }
 
 /** Reports whether the open page has a time range. */

@@ -3,7 +3,7 @@
 import { signal, computed, effect } from '@preact/signals'
 import { SIGN_IN } from './live.js'
 import { RANGES, conditions, minuteOf, rangeOf, spanOf, written } from './model.js'
-import { facts, lastOrder, rememberRange } from './range.js'
+import { facts, lastOrder, reached, rememberRange } from './range.js'
 import { parseTime, startOfDay, zoneBy } from './format.js'
 import { go, pageOf, route, set } from './router.js'
 import { readSession, session, signedOut, wanted as wantedPage } from './session.js'
@@ -76,7 +76,7 @@ export const addFilter = (label, value) => choose({ where: [...filters.value.fil
 export const dropFilter = (label, value) => choose({ where: filters.value.filter(([l, v]) => l !== label || v !== value) })
 export const hasFilter = (label, value) => filters.value.some(([l, v]) => l === label && v === value)
 
-const watermarkOf = f => Date.parse(f.meta?.watermark ?? catalogue.value?.meta.watermark ?? '') || Date.now()
+const watermarkOf = f => reached(Date.parse(f.meta?.watermark ?? catalogue.value?.meta.watermark ?? '')) || Date.now()
 const today = computed(() => startOfDay(watermarkOf(connection.value)))
 /** Returns the time of the shop's first order, or 0 if it is unknown. */
 export const openedAt = () => Date.parse(catalogue.value.overview.since ?? '') || 0

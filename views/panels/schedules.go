@@ -138,6 +138,9 @@ func (s *Routes) sendBoard(ctx context.Context, in *sendInput) (*struct{}, error
 	defer cancel()
 	now := s.Now().In(s.Catalogue.CurrentShop().Location())
 	period := mail.Ended(in.Body.Every, now)
+	if end := figures.ImportEnd(s.Metrics.Progress()); end != 0 && end <= period.From.UnixMilli() {
+		period = mail.Ended(in.Body.Every, time.UnixMilli(end).In(now.Location())) // the board shows that time, too
+	}
 	letter, err := s.compose(ctx, b, in.Body, period)
 	if err != nil || s.Metrics.Progress().CatchingUp(now) {
 		return nil, route.TryAgain(huma.Error503ServiceUnavailable("the figures aren't complete yet; try again later"))

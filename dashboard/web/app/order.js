@@ -73,7 +73,7 @@ function Facts({ o }) {
   return html`<section class="panel facts-panel"><dl class="facts">
     <div><dt>Total</dt><dd>${c.total.unknown ? 'Unknown' : f.exact(c.total)} <small>${c.total.unknown ? 'not in its events' : plural(items, 'item')}</small></dd></div>
     <div><dt>Customer</dt>
-        <dd>${c.customer_id ? html`<${EntityLink} of=${'customer:' + c.customer_id} />` : html`<small>no id</small>`}</dd></div>
+        <dd>${c.customer_id ? html`<${EntityLink} of=${'customer:' + c.customer_id} />` : 'Guest'}</dd></div>
     <div><dt>Created</dt><dd>${f.moment(Date.parse(c.created_at))} <small>${f.zoneWord()}</small></dd></div>
     <div><dt>Paid after</dt><dd>${after(o, 'payment.captured', s.paid_at) ?? html`<small>${c.total.unknown && s.captured.amount !== '0' ? 'total unknown' : 'not paid'}</small>`}</dd></div>
     <div><dt>Shipped after</dt><dd>${after(o, 'shipment.dispatched', s.dispatched_at) ??

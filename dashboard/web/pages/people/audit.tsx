@@ -6,6 +6,7 @@ import { moment } from '../../format.js'
 import { h } from '../../html.js'
 import { Listing } from '../../ui/listing.js'
 import { Asked, Panel, State } from '../../parts.js'
+import { kindWord, sentence } from '../../say.js'
 
 const FILTERS = [
   ['', 'Everything'],
@@ -15,7 +16,10 @@ const FILTERS = [
   ['sign-in', 'Sign-ins'],
 ] as const
 
-const words = (action: string) => (action[0].toUpperCase() + action.slice(1)).replaceAll('-', ' ')
+const words = (action: string) => sentence(action.replace(/^put-/, 'save-').replaceAll('-', ' '))
+
+/** Writes customer:c-7 as "Customer c-7". The id stays exact, because the log is evidence. */
+const targetOf = (about = '') => about.replace(/^(\w+):/, (_, kind) => kindWord(kind) + ' ')
 
 export function Audit() {
   const [action, choose] = useState('')
@@ -51,7 +55,7 @@ export function Audit() {
                   {r.outcome !== 'done' && <span class="bad"> {r.outcome}</span>}
                 </td>
                 <td class="name" title={r.detail}>
-                  {r.about || <span class="muted">{r.detail}</span>}
+                  {targetOf(r.about) || <span class="muted">{r.detail}</span>}
                 </td>
                 <td class="muted hide-s">{r.origin}</td>
               </tr>

@@ -55,6 +55,7 @@ function BestSellers({ day, start }: Props) {
       All products
     </a>
   )
+  if (!rows.length && sales.answer?.series.length) return null // the shop's items have no names
   const title = 'Best sellers' + (start === day.start && !day.past ? ' today' : '')
   return (
     <Panel id="p-sellers" title={title} controls={all}>

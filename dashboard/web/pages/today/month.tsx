@@ -56,7 +56,7 @@ export function Month({ day }: { day: Day }) {
         {hasGoal ? <Progress {...{ goal, view, catalogue }} /> : <p class="today-sum">{sales.text}</p>}
         <Ranked rows={rows.reverse().slice(0, hasGoal ? EARLIER - 1 : EARLIER)} />
       </Asked>
-      {isOpen && <GoalDialog goal={goal} view={view} onSaved={goals.show} onClose={() => setOpen(false)} />}
+      {isOpen && <GoalDialog goal={goal} view={view} at={start} onSaved={goals.show} onClose={() => setOpen(false)} />}
     </Panel>
   )
 }

@@ -7,7 +7,7 @@ import type { Followed } from '../../follow.js'
 import * as f from '../../format.js'
 import type { Point } from '../band.js'
 import { isUnpaid } from '../figures.js'
-import { facts } from '../../range.js'
+import { facts, reached } from '../../range.js'
 import { isTransient } from '../../request.js'
 import { route } from '../../router.js'
 import { catalogue as known, fresh, ordersAt, paused, rangeName } from '../../store.js'
@@ -71,7 +71,7 @@ export function pageParams() {
 
 /** Returns the watermark. It is unknown just after an import, when the clock would make an old range look expired. */
 export const watermarkOf = (c: api.MetricsOutputBody, view: View) =>
-  Date.parse(c.meta.watermark ?? '') || Math.min(Date.now(), view.to ?? Infinity)
+  reached(Date.parse(c.meta.watermark ?? '')) || Math.min(Date.now(), view.to ?? Infinity)
 export const iso = (t: number) => new Date(t).toISOString().replace('.000', '')
 
 /** Returns the currency that a view is filtered to, or '' if it has several. */
