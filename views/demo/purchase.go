@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"slices"
 	"strconv"
 	"time"
 
@@ -96,7 +97,8 @@ func (t *trade) newPurchase(second int64, by buyer, who person) *purchase {
 	r := t.random("order"+strconv.Itoa(int(by)), second)
 	p := &purchase{second: second, isNew: second-who.since < hours/2, market: who.market, rand: r,
 		method: who.method, card: who.card, at: event.UnixMilli(second*1000 + r.Int64N(800)),
-		events: make([]event.Event, 0, 8)}
+		events: slices.Grow(t.spare[:0], 8)}
+	t.spare = nil
 	p.created = event.Event{Type: event.OrderCreated, OrderID: t.orderID(second, by), CustomerID: who.id,
 		HasAmount: true, Currency: who.currency, Region: who.region, Country: who.country, BillingCountry: who.country,
 		ShippingCountry: who.country, Channel: who.channel, PromisedAt: p.at.Add(5 * day), Client: who.client,

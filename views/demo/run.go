@@ -175,9 +175,10 @@ func (s *Shop) newSender(out Output, now time.Time) *sender {
 }
 
 // plan notes the seconds in which a new order has events that earlier runs haven't sent.
-func (w *sender) plan(o order, staged []Scenario, placed int64) {
+func (w *sender) plan(t *trade, o order, staged []Scenario, placed int64) {
 	events := o(staged)
 	if st := w.shop.snapshot(); placed < st.Since.Unix() || st.canFollow(events) {
+		t.spare = events
 		return
 	}
 	kept := func([]Scenario) []event.Event { return events }
@@ -196,7 +197,7 @@ func (w *sender) plan(o order, staged []Scenario, placed int64) {
 // step plans the orders that are placed in a second, and sends the events that are due in it.
 func (w *sender) step(ctx context.Context, t *trade, staged []Scenario, second int64, c clock) error {
 	for _, o := range t.ordersAt(second, staged) {
-		w.plan(o, staged, second)
+		w.plan(t, o, staged, second)
 	}
 	var events []planned
 	for _, o := range w.due[second] {

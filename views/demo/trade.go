@@ -36,6 +36,8 @@ type trade struct {
 	// agenda has what happens in each second of the day that ends at plannedTo.
 	agenda    map[int64][]order
 	plannedTo int64
+	// spare is the memory of events that nobody needs. Most orders of the history are only looked at.
+	spare []event.Event
 }
 
 func newTrade(created time.Time) *trade {
