@@ -7,6 +7,7 @@ package loading
 import (
 	"cmp"
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -87,6 +88,10 @@ func (s State) isReadingHistory(m query.Meta) bool {
 	return s.isWorking(m) && (isOld && mayWait || m.Partial && m.RebuiltAt != nil)
 }
 
+// aboutParcels matches questions about shipments. Parcels follow their orders by days, so the demo opens with all of
+// them only for the past day.
+var aboutParcels = regexp.MustCompile(`ship|dispatch|deliver|on_time|time_to_complete`)
+
 // reachesBack reports whether a question may read orders from before CompleteFrom.
 func (s State) reachesBack(u *url.URL) bool {
 	params := u.Query()
@@ -94,7 +99,11 @@ func (s State) reachesBack(u *url.URL) bool {
 	if err != nil || !params.Has("tz") {
 		zone = s.Zone
 	}
+	complete := s.CompleteFrom
+	if aboutParcels.MatchString(u.String()) {
+		complete = s.Now.Add(-24 * time.Hour)
+	}
 	from, err := query.ParseBoundIn(zone, "from", cmp.Or(params.Get("before_from"), params.Get("from")))
-	return err != nil || params.Has("compare") || from.At(0, s.Now).Time().Before(s.CompleteFrom) ||
+	return err != nil || params.Has("compare") || from.At(0, s.Now).Time().Before(complete) ||
 		strings.Contains(u.String(), "customer") // whether one is new depends on all earlier orders
 }

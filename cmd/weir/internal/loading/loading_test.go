@@ -45,6 +45,8 @@ func TestOnlyWhatIsBeingFilledIsLoading(t *testing.T) {
 		{"demo's today", today, olderWeeks, false},
 		{"demo's last week", "/v1/metrics/orders?from=2026-03-13&to=now-7d", olderWeeks, false},
 		{"demo's newest orders", "/v1/orders?limit=10", olderWeeks, false},
+		{"demo's parcels today", "/v1/metrics/on_time_rate?from=now/1d", olderWeeks, false},
+		{"demo's parcels last week", "/v1/metrics/shipments_dispatched?from=2026-03-13&to=now-7d", olderWeeks, true},
 		{"demo's month", "/v1/metrics/orders?from=now-30d", olderWeeks, true},
 		{"demo's all time", "/v1/facts/orders", olderWeeks, true},
 		{"demo's new customers", "/v1/metrics/new_customers?from=now/1d", olderWeeks, true},
