@@ -26,6 +26,9 @@ import (
 // demoIdle keeps the demo's quiet topics from holding event time back. One producer writes them all, in order.
 const demoIdle = 3 * time.Second
 
+// How long the demo keeps orders and their facts by default. It never stops selling, and runs on laptops.
+const demoOrders, demoFacts = 90 * 24 * time.Hour, 120 * 24 * time.Hour
+
 // openDemo opens the data folder's demo shop, if it has one. A new folder gets one unless a setting disables it.
 func (n *Node) openDemo(now time.Time) (err error) {
 	if n.demo, err = demo.Open(n.DataDir); err != nil {
@@ -58,6 +61,9 @@ func (n *Node) openDemo(now time.Time) (err error) {
 	}
 	if n.runsDemo() && n.Shop.Name == "" {
 		n.Shop.Name = "Demo shop"
+	}
+	if n.demo.IsOriginal() && !n.IsGiven("orders.retention") && !n.IsGiven("facts.retention") {
+		n.Orders.Retention, n.Facts.Retention = demoOrders, demoFacts
 	}
 	if n.demo.IsOriginal() && !n.IsGiven("shop.time_zone") {
 		n.Shop.TimeZone = n.demo.TimeZone()

@@ -43,6 +43,17 @@ func openDemoIn(t *testing.T, dir, config string) (*Node, error) {
 	return a, a.openDemo(time.Date(2026, 5, 20, 12, 0, 0, 0, time.UTC))
 }
 
+func TestDemoKeepsLessUnlessRetentionIsSet(t *testing.T) {
+	const day = 24 * time.Hour
+	for config, want := range map[string][2]time.Duration{"{}": {90 * day, 120 * day},
+		"orders: {retention: 200d}": {200 * day, 1100 * day}} {
+		a, err := openDemoIn(t, t.TempDir(), config)
+		if got := [2]time.Duration{a.Orders.Retention, a.Facts.Retention}; err != nil || got != want {
+			t.Errorf("%s: orders and facts are kept for %v, want %v; error: %v", config, got, want, err)
+		}
+	}
+}
+
 func TestDemoDataIsRefusedOrLabelled(t *testing.T) {
 	const own = "sources: [{topic: shop-orders}]"
 	dir := t.TempDir()
