@@ -53,8 +53,8 @@ describe('the dashboard', { concurrency: true }, () => {
   after(() => browser?.close())
 
   describe('on the shared shop', { concurrency: 1 }, () => {
-    const declared = inOrder(look, places, today, money, cases, work, explore, boards, guards, monitors, links, lists, newRule,
-      orders, find, decisions, recovery, live, casePage)
+    const declared = inOrder(look, places, today, money, cases, work, explore, boards, guards, monitors, links, lists,
+      orders, find, decisions, newRule, recovery, live, casePage)
     if (declared.length) before(async () => { shop = await Shop.open() })
     after(() => shop?.close())
   })

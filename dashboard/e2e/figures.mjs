@@ -247,7 +247,7 @@ export function figures(context) {
       await navigate(page, '/orders/coat')
       await shows(page, 'the status', text('.head .pill'), 'Partly shipped')
       await shows(page, 'the items', text('[aria-labelledby=p-items]'), /Coat.*€20\.00 off.*Still to ship: 1 × Socks$/)
-      await shows(page, 'the timeline', text('.lanes'), /dhl · s-1 · 1 × Coat.*€10\.00.*1 × Socks/)
+      await shows(page, 'the timeline', text('.lanes'), /DHL · s-1 · 1 × Coat.*€10\.00.*1 × Socks/)
     })
 
     await t.test('the wall has asked for each figure only once', () => {

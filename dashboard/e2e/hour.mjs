@@ -26,7 +26,8 @@ export function hour(at) {
       const [demo, list] = [await get('/v1/demo'), await get('/v1/cases?status=open')]
       const attack = demo.staged?.find(s => s.case)
       const end = Date.parse(attack?.until) + PAYING_MS
-      return [demo.progress === 1 && !list.meta?.partial && Date.parse(list.meta?.watermark) > end, list]
+      const isLoaded = demo.progress === 1 && !demo.complete_from // decisions wait during a backlog
+      return [isLoaded && !list.meta?.partial && Date.parse(list.meta?.watermark) > end, list]
     }, LOADING_MS)
     const incidents = (await get('/v1/cases?status=open')).total
     assert.ok(incidents >= 4, 'a ring, a takeover, a false alarm and the attack')

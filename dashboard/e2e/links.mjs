@@ -15,7 +15,7 @@ export function links(at) {
     const page = await open(browser, `${shop.url}/fraud/${id}`, { author: 'ana' })
     await drawn(page)
     const row = await page.textContent('.ev')
-    assert.ok(event.decline_code && row.includes(event.decline_code) && /\d[.,]\d\d/.test(row), row)
+    assert.ok(row.toLowerCase().includes(event.decline_code.replaceAll('_', ' ')) && /\d[.,]\d\d/.test(row), row)
 
     const { entities } = await shop.get(`/v1/alerts/${id}/related`)
     await page.click('.graph-rest summary')

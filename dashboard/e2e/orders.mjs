@@ -87,7 +87,9 @@ export function orders(at) {
       const page = await visit('/orders?state=paid', { width })
       const { sum } = await list('state=paid&sum=true'), isBase = o => o.total.currency === sum.currency
       const amounts = all.filter(isBase).reduce((n, o) => n + Number(o.total.amount), 0)
-      const money = (amounts / 100).toLocaleString('en-GB', { style: 'currency', currency: sum.currency })
+      const money = (amounts / 100)
+        .toLocaleString('en-GB', { style: 'currency', currency: sum.currency, maximumFractionDigits: 0 })
+      assert.equal(Number(sum.amount), amounts)
       await shows(page, 'the sum', `${text('.orders-sum b')}.split(' + ')[0]`, money)
       const sortBy = word => page.click(`.order-table th:visible button:text-is("${word}")`)
       const largest = all.filter(isBase).sort((a, b) => b.total.amount - a.total.amount)

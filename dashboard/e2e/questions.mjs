@@ -185,7 +185,7 @@ export function questions(at) {
       await report('Customers')
       await tileIs('Customers', count(customers))
       await tileIs('Returning customers', count(customers.filter(own => own.length > 1)))
-      await shows(page, 'the warning', text(panel('chart') + ' .strip'), /without a customer/)
+      await shows(page, 'the warning', text(panel('chart') + ' .strip'), /with no customer/)
     })
 
     question('How do monthly cohorts buy again?', async () => {

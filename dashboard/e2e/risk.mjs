@@ -96,10 +96,12 @@ export function risk(at) {
       await page.setViewportSize({ width: 360, height: 780 })
       await visit('/orders/ord-alone')
       await shows(page, 'the order', STATE, 'Approved; Pending')
-      await decide('Hold', /^Holds.*To enforce holds/, 'Held; Pending', 'Release; Mark as fraud; Undo “Hold”')
+      await decide('Hold', /^Holds.*To enforce holds/, 'Held; Pending',
+        'Release; Mark as fraud; Allow this customer; Allow this card; Undo “Hold”')
       await fits(page, 'a held order')
       await decide('Release', /^Releases/, 'Approved; Pending', 'Hold; Mark as fraud; Undo “Release”')
-      await decide('Mark as fraud', /^Marks/, 'Held; Fraud', 'Release; Undo “Mark as fraud”')
+      await decide('Mark as fraud', /^Marks/, 'Held; Fraud',
+        'Release; Allow this customer; Allow this card; Undo “Mark as fraud”')
       await page.click('.order-actions :text("Undo")')
       await shows(page, 'the order', STATE, 'Approved; Pending')
       await shows(page, 'one line for each act', `${texts('.lrow .ty')}.replaceAll('; Risk status changed', '')`,
@@ -120,7 +122,7 @@ export function risk(at) {
       await visit('/decisions')
       await shows(page, 'Decisions', text('.decisions-figures > :nth-child(4)'), 'Blocked€70.001 order')
       await ledgerHas('the block', all => all.blocked.orders === 1)
-      await visit('/rules')
+      await visit('/rules?details=1')
       await shows(page, 'the ledger', text('.ledger-prevented .kpis > :nth-child(2)'),
         'Blocked at checkout€70.001 order')
       await shows(page, 'the list of rules', texts('.rules .name small'), /\b1 blocked at checkout/)

@@ -67,7 +67,6 @@ export function Tile(props: { scope: Scope; of: Measure; totals: Totals; href: s
         </a>
         {of.name === 'average_order_value' && <span class="muted"> before refunds</span>}
       </div>
-      <AddToBoard name={of.title} of={{ show: 'number', ...pinOf(view), range: of.allTime ? 'all' : undefined }} />
       <div class="v">
         {figure ? <Value view={scope.view} of={of} {...figure} span={data.period} /> : <div class="sk w" />}
       </div>
@@ -81,6 +80,7 @@ export function Tile(props: { scope: Scope; of: Measure; totals: Totals; href: s
         )}
         {of.allTime && <span class="muted">orders of any date</span>}
       </div>
+      <AddToBoard name={of.title} of={{ show: 'number', ...pinOf(view), range: of.allTime ? 'all' : undefined }} />
     </div>
   )
 }
