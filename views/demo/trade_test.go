@@ -254,3 +254,21 @@ func TestShopIsNormalExceptInItsOutages(t *testing.T) {
 		})
 	}
 }
+
+// weir first sees an outage late if it was loading or stopped when the outage began.
+func TestAnOutageThatIsSeenLateIsOneIncident(t *testing.T) {
+	tier.Slow(t)
+	created := time.Date(2027, 1, 1, 23, 14, 50, 0, time.UTC)
+	w := newWatcher(t, created)
+	for startSecond, seenMinute := range map[time.Duration]time.Duration{0: 14, 434: 10, 1736: 18, 1953: 14} {
+		outage := newScenario(Outage, created.Add(startSecond*time.Second))
+		outage.Until = outage.From.Add(20 * time.Minute)
+		at := outage.From.Add(seenMinute * time.Minute)
+		w.watch([]Scenario{outage}, at, at.Add(time.Second), time.Minute, func(_ time.Time, r normal.Report) bool {
+			if len(r.Incidents) != 1 || fmt.Sprint(r.Incidents[0].Labels) != "map[method:card]" {
+				t.Errorf("the outage from %v has the incidents %+v", outage.From, r.Incidents)
+			}
+			return false
+		})
+	}
+}

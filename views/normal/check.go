@@ -134,20 +134,31 @@ func (c *check) findSignals() {
 		}
 	}
 	c.markTroubled()
+	// The signals that yield below keep this order. If all of them yield, one outage then still gets one incident.
+	strongestFirst := func(a, b signal) int { return cmp.Compare(b.margin, a.margin) }
+	slices.SortStableFunc(c.signals, strongestFirst)
 	// A place where nobody can pay says more than the decline code that they get, and parts say more than their sum.
 	outage := slices.ContainsFunc(c.signals, func(s signal) bool { return s.slice.isOutage(s.window) })
 	for i, s := range c.signals {
 		if outage && s.slice.isCode() || s.slice.isSumOfParts(s.window) || c.failsMoreWidely(s) {
 			c.signals[i].margin = 0
+			if s.slice.isCode() {
+				c.signals[i].margin = -math.SmallestNonzeroFloat64 // after all places
+			}
 		}
 	}
-	slices.SortStableFunc(c.signals, func(a, b signal) int { return cmp.Compare(b.margin, a.margin) })
+	slices.SortStableFunc(c.signals, strongestFirst)
 }
 
 // failsMoreWidely reports whether nearly all payments fail in a wider place, which then should get the incident.
 func (c *check) failsMoreWidely(s signal) bool {
 	return s.slice.family.kind == Failing && slices.ContainsFunc(c.signals, func(wider signal) bool {
-		return wider.slice != s.slice && wider.slice.place.contains(s.slice.place) && wider.slice.nearlyAllFail(s.window)
+		if wider.slice == s.slice || !wider.slice.place.contains(s.slice.place) {
+			return false
+		}
+		// A small place needs a longer window, which may begin before the outage.
+		return wider.slice.nearlyAllFail(s.window) ||
+			wider.slice.nearlyAllFail(wider.window) && s.slice.gap(wider.window) > s.slice.gap(s.window)/2
 	})
 }
 
