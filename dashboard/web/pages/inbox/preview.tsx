@@ -91,7 +91,7 @@ export function Preview({ of: c, place, children }: { of: Shown; place: string; 
       <footer class="case-actions">
         {!hasRole('analyst') && <p class="sm muted">{VIEW_ONLY}</p>}
         <a class="btn cases-open" href={to('cases', c.id)}>
-          Open case{' '}
+          View{' '}
           <span class="kbd" aria-hidden="true">
             o
           </span>

@@ -16,11 +16,15 @@ export function Change({ view, row: { value, base, clear } }: { view: View; row:
   return <Delta v={v} text={text} good={clear ? (view.worse === 'up' ? -1 : 1) : 0} muted={!clear} />
 }
 
+/** Reports whether a total has moved so far that a grey arrow would puzzle the reader. */
+const isLarge = (view: View, { value, base, normal }: Row) =>
+  !normal && !isUnsettled(view) && Math.abs(value! / base! - 1) >= 0.03
+
 /** Shows a change with its base, as in "↑ 21.9% vs €551,046". `when` names the base's period, and `href` lists it. */
 export const Versus = ({ view, row, when, href }: { view: View; row: Row; when?: string; href?: string | false }) =>
   row.base == null ? null : (
     <>
-      <Change view={view} row={{ ...row, clear: row.clear || !(row.normal || isUnsettled(view)) }} />{' '}
+      <Change view={view} row={{ ...row, clear: row.clear || isLarge(view, row) }} />{' '}
       <span class="muted sm" title={when}>
         vs {row.normal && 'a normal '}
         <Behind href={href}>
