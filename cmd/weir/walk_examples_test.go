@@ -132,7 +132,8 @@ var examples = map[string]example{
 	"check-panels": {body: `{"yaml":"panels: [{id: more, title: More, metric: orders}]"}`},
 
 	// No receiver of the walk takes boards. See TestABoardIsMailedWithItsFiguresToTheChosenReceiver.
-	"send-board": {body: `{"every":"daily","receivers":["nobody"]}`, status: http.StatusUnprocessableEntity},
+	"send-board": {paths: []string{"/v1/boards/overview/send"},
+		body: `{"every":"daily","receivers":["nobody"]}`, status: http.StatusUnprocessableEntity},
 	"put-board-schedule": {paths: []string{"/v1/boards/overview/schedule?author=ann"},
 		body: `{"every":"daily","receivers":["nobody"]}`, status: http.StatusUnprocessableEntity},
 	"delete-board-schedule": {paths: []string{"/v1/boards/overview/schedule?author=ann"}, status: http.StatusNotFound},
