@@ -33,7 +33,7 @@ const pages = today => ({
     [/France €100\.00/, /France €5,100\.00/], [/PayPal €200\.00/, /PayPal €170\.00/]],
   '/reports/products?range=today': [[/Product sales €280\.00/, /Product sales €5,280\.00/], [null, /Piano €5,000\.00/],
     [null, /Refund rate 0\.6%/]],
-  '/reports/customers?range=today': [[/ann €100\.00/, /ann €5,100\.00/],
+  '/reports/customers?range=today': [[/annFrance €100\.00/, /annFrance €5,100\.00/],
     [/Returning customers 0/, /Returning customers 1/]],
   '/reports/payments?range=today': [[/Money captured €300\.00/, /Money captured €5,300\.00/]],
   '/reports/delivery?range=today': [[/Value not shipped €300\.00/, /Value not shipped €5,200\.00/]],

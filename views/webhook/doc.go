@@ -24,6 +24,7 @@
 //	incident.go      incidents, which a receiver can get beside alerts: their events and bodies
 //	case.go          the same for cases
 //	digest.go        the same for digests
+//	board.go         the same for boards
 //	notice.go        messages for people, before they are laid out
 //	words.go         how they write the shop's name, times and money
 //	format.go        bodies: slack.go, alertmanager.go

@@ -10,6 +10,7 @@
 //	builder.go turns rows into blocks
 //	block.go   columns of many rows, and the Source that provides them
 //	query.go   queries and their results
+//	variants.go which names are variants of one product
 //
 // The package is pure. Its subpackages derive the tables from records (stored), keep them on disk (store), run queries
 // (scan), keep lists current (firstpage), express metrics as queries (figures), list the orders behind them (behind),

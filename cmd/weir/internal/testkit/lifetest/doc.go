@@ -25,4 +25,5 @@
 //	released.go     lets a released binary take them
 //	figures.go      compares weir with that business's books
 //	weir.go         starts weir and calls its API
+//	silences.go     silences incidents
 package lifetest
