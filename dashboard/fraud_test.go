@@ -224,7 +224,7 @@ func TestBrowserShowsAnOrder(t *testing.T) {
 	p.until("money", `[...document.querySelectorAll('[aria-labelledby=p-money] td')].map(e => e.textContent).join(' ')`, "Total €412.80 Captured €412.80 Refunded €10.00 Paid in full 1 min")
 	p.until("findings", `[...document.querySelectorAll('[aria-labelledby=p-found] a')].map(e => e.getAttribute('href')).join()`, "/fraud/one,/rules/amount_mismatch")
 	p.until("the shop's own fields", `document.querySelector('[aria-labelledby=p-own] dl')?.textContent`, "Warehouse<b>berlin")
-	p.until("which event has them", `document.querySelector('.lrow.sel .row:last-child').textContent`, "carrier postra · warehouse <b>berlin")
+	p.until("which event has them", `document.querySelector('.lrow.sel .row:last-child').textContent`, "Postra · warehouse <b>berlin")
 	p.until("no partition or offset", `String(/\d@\d|partition/i.test(document.body.innerText))`, "false")
 	p.mustFit()
 	p.mustBeNamed()

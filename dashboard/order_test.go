@@ -23,7 +23,7 @@ func TestBrowserShowsTermsWarningsAndDisputes(t *testing.T) {
 		Entries: []*table.Entry{entry(event.OrderCreated, 0), captured, entry(event.PaymentDisputed, 2), closed}}
 	p := startBrowser(t).open(d.serve(t, "127.0.0.1:0").url+"/orders/o-1", 390, 860)
 	p.until("the terms", texts(".head .pill"), "Shipped; Disputed; Pays on invoice; Guest")
-	p.until("the guest", texts(".facts div:nth-child(2) dd"), "no id")
+	p.until("the guest", texts(".facts div:nth-child(2) dd"), "Guest")
 	p.until("the warnings", texts(".details .pill"), "Elevated risk; CVC check failed")
 	p.until("the amounts", texts("[aria-labelledby=p-money] td"),
 		"Total; €10.00; Captured; €4.00; Outstanding; €6.00; Disputed; €4.00; Dispute lost; €4.00")

@@ -54,7 +54,7 @@ func TestBrowserZoomsAllCharts(t *testing.T) {
 	whole := p.eval(`document.querySelector('.head p').textContent`)
 
 	p.hover(revenue)
-	p.until("what a window holds", `/Actual.*A week earlier/s.test(document.querySelector('.tip').textContent)`, "true")
+	p.until("what a window holds", `/Actual.*Mar [34], 2025/s.test(document.querySelector('.tip').textContent)`, "true")
 	p.click(revenue)
 	p.until("an hour in the address", `Date.parse(`+address("to")+`) - Date.parse(`+address("from")+`)`, "3600000")
 	p.until("the charts of that hour", `[...`+labels+`].join() + ' UTC' === document.querySelector('.head p').textContent`,
@@ -86,7 +86,7 @@ func TestBrowserWalksChartsByKeys(t *testing.T) {
 	p.press("Tab") // what is focused by a key is what is told
 	p.eval(`document.querySelector('` + revenue + `').focus()`)
 	p.press("ArrowLeft")
-	p.until("the open window", `/^Mar 11, 2025 12:00–13:00, So far €\S+, A week earlier €/.test(`+said+`)`, "true")
+	p.until("the open window", `/^Mar 11, 2025 12:00–13:00, So far €\S+, Mar 4, 2025 12:00–13:00 €/.test(`+said+`)`, "true")
 	p.press("ArrowLeft")
 	p.until("the one before", `/^Mar 11, 2025 11:00–12:00, Actual €/.test(`+said+`)`, "true")
 	p.eval(`window.held = []`)
