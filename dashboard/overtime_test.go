@@ -246,7 +246,7 @@ func TestBrowserShowsALargeShop(t *testing.T) {
 	p := startBrowser(t).open(s.url+"/overview?range=365d", 1280, 900)
 	p.until("revenue", tileOf("Money captured"), "€3,650.00")
 	p.until("the period before", `String(!!document.querySelector('`+revenue+` .lg-dash[d^=M]'))`, "true")
-	p.until("the greatest categories", categories+`.slice(0, 7)`, "c000,c001,c002,c003,c004,c005,c006")
+	p.until("the greatest categories", categories+`.slice(0, 7)`, "C000,C001,C002,C003,C004,C005,C006")
 	p.until("all currencies", `document.querySelectorAll('[aria-label=Currency] option:not([value=""])').length`, "17")
 	p.visit(s.url + "/overview?range=365d&where=category:c499")
 	p.until("the least category", tileOf("Value of items ordered"), "€5.01")

@@ -54,7 +54,7 @@ func TestBrowserShowsTheShopsDaysInItsCurrency(t *testing.T) {
 	p.until("no change, because only today lacks a rate", captionOf("Money captured"), "")
 	p.visit(s.url + "/overview?range=today&currency=INR")
 	p.until("the exact amount", tileOf("Money captured")+" + "+captionOf("Money captured"),
-		"₹200.00down 60.0% vs ₹500.00")
+		"₹200.00down 60.0% worse vs ₹500.00")
 	p.visit(s.url + "/overview?range=30d&currency=INR&table=p-revenue")
 	p.until("the days", `[...document.querySelectorAll('[aria-labelledby=p-revenue] tbody tr')]
 		.map(r => r.cells[0].textContent + ' ' + r.cells[2].textContent).filter(t => !t.endsWith('₹0.00')).join('; ')`,
@@ -74,7 +74,7 @@ func TestBrowserComparesWithAWeekEarlier(t *testing.T) {
 	db.Watermark(head)
 	p := startBrowser(t).open(serve(t, db, "127.0.0.1:0").url+"/overview?range=1h", 1280, 900)
 	p.until("the outage", captionOf("Payment success"), "down 90.0 pp worse vs 90.0%")
-	p.until("a rise from nothing", captionOf("Money captured"), "up new vs €0.00")
+	p.until("a rise from nothing", captionOf("Money captured"), "vs €0.00")
 	p.noErrors()
 }
 
