@@ -155,10 +155,11 @@ export function figures(context) {
       await shows(page, 'the minute', text('.today-numbers th:last-child'), / to 13:1\d$/)
       await shows(page, 'Home', text('.today-numbers td:last-child'), '€50.00')
       await shows(page, 'its change', text('.today-change'), /^up 7\.5×.* vs €50\.00 /)
+      await page.click('.today-more summary')
       await page.click('.today-bridge')
-      await shows(page, 'the report', text('.tile .d'), 'up 650.0% vs €50.00')
+      await shows(page, 'the report', text('.tile .d'), 'up 650.0% better vs €50.00')
       await choose(page, '[aria-labelledby=p-chart]', 'Open in Explore')
-      await shows(page, 'Explore', text('.explore .metric-total'), /^€375\.00.*650\.0% vs €50\.00/)
+      await shows(page, 'Explore', text('.explore .metric-total'), /^€375\.00.*650\.0% better vs €50\.00/)
     })
 
     // From here on, the day is over, and a refund and a cancellation of its orders have followed.
