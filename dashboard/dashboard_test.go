@@ -187,23 +187,13 @@ func TestOnlyTheLibraryIsForPagesOfOtherOrigins(t *testing.T) {
 	}
 }
 
-// shell returns the path of the script that all.js imports.
-func shell(t *testing.T) string {
-	t.Helper()
-	path := regexp.MustCompile(`/part-\w+\.js`).FindString(get("/all.js").Body.String())
-	if path == "" {
-		t.Fatal("all.js imports nothing")
-	}
-	return path
-}
-
 // The page begins with one script, which loads the others.
 func TestThePageLoadsOneScript(t *testing.T) {
 	index := get("/").Body.String()
 	if found := regexp.MustCompile(`(?:src|href)="(/[^"]+js)"`).FindAllStringSubmatch(index, -1); len(found) != 1 || found[0][1] != "/all.js" {
 		t.Fatalf("the page loads %v", found)
 	}
-	if w := get(shell(t), "Accept-Encoding", "gzip"); w.Code != 200 || w.Header().Get("Content-Encoding") != "gzip" {
+	if w := get("/all.js", "Accept-Encoding", "gzip"); w.Code != 200 || w.Header().Get("Content-Encoding") != "gzip" {
 		t.Errorf("%d %v", w.Code, w.Header())
 	}
 }

@@ -91,12 +91,9 @@ func pack(files fs.FS, name string, libraries map[string]string) (bundle, error)
 			b.OnResolve(api.OnResolveOptions{Filter: ".*"}, func(a api.OnResolveArgs) (api.OnResolveResult, error) {
 				return resolve(a, libraries)
 			})
-			// esbuild makes one script for each set of pages that share a module. If every page imports the whole
-			// shell, which is loaded anyway, that stays one script instead of dozens that compress badly.
 			b.OnLoad(api.OnLoadOptions{Filter: ".*", Namespace: lazy}, func(a api.OnLoadArgs) (api.OnLoadResult, error) {
-				root := "./" + strings.Repeat("../", strings.Count(a.Path, "/"))
-				text := fmt.Sprintf("import %q\nexport * from %q", root+name, root+a.Path)
-				return api.OnLoadResult{Contents: &text, Loader: api.LoaderJS}, nil
+				text, err := withShell(files, name, a.Path)
+				return api.OnLoadResult{Contents: &text, Loader: api.LoaderJS}, err
 			})
 			b.OnLoad(api.OnLoadOptions{Filter: ".*"}, func(a api.OnLoadArgs) (api.OnLoadResult, error) {
 				source, err := fs.ReadFile(sources{files}, a.Path)
@@ -119,6 +116,19 @@ func pack(files fs.FS, name string, libraries map[string]string) (bundle, error)
 		out.scripts[path.Base(file.Path)] = file.Contents
 	}
 	return out, nil
+}
+
+var sharedImport = regexp.MustCompile(`(?m)^import .* from '(\.\./.+)'$`)
+
+// withShell returns a module that exports a lazy one, and imports all that the shell uses from other folders. esbuild
+// makes a script for each set of pages that share a module, so those would otherwise be dozens, and compress badly.
+func withShell(files fs.FS, shell, module string) (string, error) {
+	source, err := fs.ReadFile(sources{files}, shell)
+	root, text := "./"+strings.Repeat("../", strings.Count(module, "/")), ""
+	for _, m := range sharedImport.FindAllStringSubmatch(string(source), -1) {
+		text += fmt.Sprintf("import %q\n", root+path.Join(path.Dir(shell), m[1]))
+	}
+	return text + fmt.Sprintf("export * from %q", root+module), err
 }
 
 var styleLink = regexp.MustCompile(`<link rel="stylesheet" href="(.+)">\n`)

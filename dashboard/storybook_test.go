@@ -16,7 +16,7 @@ func TestStorybookIsApart(t *testing.T) {
 	if get("/storybook/canned.json").Code != 404 {
 		t.Error("the recordings are in the binary")
 	}
-	if s := get("/").Body.String() + get(shell(t)).Body.String(); strings.Contains(s, "storybook") {
+	if s := get("/").Body.String() + get("/all.js").Body.String(); strings.Contains(s, "storybook") {
 		t.Error("the dashboard loads the storybook")
 	}
 }
