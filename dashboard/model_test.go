@@ -40,7 +40,6 @@ func TestPageCalculationsAndFormatting(t *testing.T) {
 			feature: 'since_first(order.created by device, 30d)', threshold: '3h' }).what)`,
 			`["This is the device’s first order in 30 d","The device’s first order in 30 d was 2 h earlier"]`},
 
-
 		{"a goal's pace", `[0.5, 10, 40].map(days => goal.paceOf(900, 0, 30 * 864e5, days * 864e5).forecast)`,
 			`[null,2700,900]`},
 		{"edits of different fields merge", `merged({ a: 2, b: 1 }, { a: 1, b: 1 }, { a: 1, b: 3 })`, `{"a":2,"b":3}`},
