@@ -28,7 +28,7 @@ export function DemoBanner() {
     s => Date.parse(s.until) - 1000 + (s.scenario === 'outage' ? 0 : LINGER_MS) > Date.now(),
   )
   const isOutage = current.some(s => s.scenario === 'outage')
-  const news = current.at(-1)
+  const news = demo?.running && current.at(-1)
   const loaded = demo?.running && demo.progress < 1 && !answer.stale ? Math.floor(100 * demo.progress) : null
   useEffect(() => {
     reportLoaded(loaded)
