@@ -38,7 +38,7 @@ help: ## list these targets
 	@echo "  WEIR_KAFKA=host:port   tests, crash and bench use this Kafka instead of starting one"
 	@echo "  CI=true                fail if a test is skipped because a program is missing"
 
-# Without cgo, as in the packages and the container. With it, cmd/weir/internal/tuning can't set the timer slack.
+# Without cgo, as in the packages and the container. With it, internal/app/tuning can't set the timer slack.
 export CGO_ENABLED ?= 0
 
 # These targets share one set of compiled packages. With cmd/weir/default.pgo, they would compile everything twice, and
@@ -159,7 +159,7 @@ release-race: ## test the binary and every package that starts a goroutine under
 check: $(NODE_MODULES) ## check formatting, imports, known vulnerabilities, the dashboard's TypeScript, the plugin's PHP, the Helm chart and Prometheus rules; run vet and staticcheck
 	@unformatted=$$(gofmt -l $$(git ls-files --cached --others --exclude-standard -- '*.go' | while read -r f; do [ -e "$$f" ] && echo "$$f"; done)); \
 	if [ -n "$$unformatted" ]; then echo "not formatted (gofmt -w):"; echo "$$unformatted"; exit 1; fi
-	@if git grep -nF 'synctest.Test(' -- '*.go' ':!topology/testkit/tier'; then \
+	@if git grep -nF 'synctest.Test(' -- '*.go' ':!internal/dev/testkit/tier'; then \
 	echo "synctest.Test can crash the race detector; use tier.Bubble"; exit 1; fi
 	$(GO) vet ./... ./.ci/testlog
 	$(GO) run $(STATICCHECK) ./...
@@ -196,7 +196,7 @@ stories: build ## serve the storybook, which shows every dashboard page in every
 bench: optimized ## measure CPU, latency and scaling against their goals; BESIDE names an older binary to compare
 	.ci/peer/run
 	.ci/flink/run
-	$(GO) run ./topology/internal/clickhouse-exec .ci/kafka exec bash -ec \
+	$(GO) run ./internal/dev/clickhouse-exec .ci/kafka exec bash -ec \
 		'bench="./bin/weir bench --brokers $$WEIR_KAFKA --peer .ci/peer/run"; unset WEIR_KAFKA; \
 		$$bench --config all --flink .ci/flink/run --profiles bin/bench $(ARGS); \
 		./bin/weir bench --config board --data bin/bench --profiles bin/bench $(ARGS); \
@@ -205,23 +205,23 @@ bench: optimized ## measure CPU, latency and scaling against their goals; BESIDE
 
 .PHONY: soak
 soak: optimized ## run `weir up` for SOAK (1h) and a month of orders; plot CPU, memory and disk in bin/soak/soak.svg
-	$(GO) run ./cmd/weir/internal/soak -for $(SOAK) $(ARGS) bin/weir $(BESIDE)
+	$(GO) run ./internal/dev/soak -for $(SOAK) $(ARGS) bin/weir $(BESIDE)
 
 .PHONY: crash
 crash: ## kill and freeze instances and brokers of Apache Kafka, and the embedded broker; read a database through Debezium
 	WEIR_TEST_KILLS=$(KILLS) $(GO) test -count=1 -timeout 30m -v -run 'TestKilledBroker' ./topology/broker
-	WEIR_TEST_CUTS=$(CUTS) $(GO) test -count=1 -timeout 60m -v -run 'TestPowerCuts' ./cmd/weir/internal/testkit/played
+	WEIR_TEST_CUTS=$(CUTS) $(GO) test -count=1 -timeout 60m -v -run 'TestPowerCuts' ./internal/dev/testkit/played
 	WEIR_CRASH=1 .ci/kafka exec $(GO) test -count=1 -timeout 120m -v -run 'Kill|Crash|Disturb|Starvation|Debezium|Faults|Restarts|Standbys|RollingUpgrade' ./cmd/weir
 	WEIR_CRASH=1 $(GO) test -count=1 -timeout 60m -v -run 'UpgradeRepairsTheBooks' ./cmd/weir
 	WEIR_CRASH=1 $(GO) test -count=1 -timeout 10m -v -run 'Keycloak' ./views/signin
-	$(SCENARIOS) $(GO) test -count=1 -timeout 30m -v -run Scenarios ./cmd/weir/internal/testkit/played
+	$(SCENARIOS) $(GO) test -count=1 -timeout 30m -v -run Scenarios ./internal/dev/testkit/played
 
 .PHONY: exact
 exact: ## compare features and alerts with slow reference code on EVENTS (1000000) random events
-	WEIR_EXACT_EVENTS=$(EVENTS) $(GO) test -count=1 -timeout 120m -v -run 'Exact$$|RulesFindFraudInWebhooks' ./cmd/weir/internal/testkit/simulated ./topology/event/jsonfile ./cmd/weir/internal/connect
+	WEIR_EXACT_EVENTS=$(EVENTS) $(GO) test -count=1 -timeout 120m -v -run 'Exact$$|RulesFindFraudInWebhooks' ./internal/dev/testkit/simulated ./topology/event/jsonfile ./internal/files/connect
 	WEIR_EXACT_EVENTS=$(EVENTS) $(GO) test -count=1 -timeout 180m -v -run '$(SAMPLED)' ./cmd/weir
 	WEIR_EXACT_EVENTS=$(EVENTS) $(GO) test -count=1 -timeout 60m -v -run 'PlantedRings|DemoHasOneCase' ./views/cases
-	WEIR_EXACT_EVENTS=$(EVENTS) $(GO) test -count=1 -timeout 120m -v -run 'EqualDuckDB|EqualFreshOnes' ./views/internal/facts/scan
+	WEIR_EXACT_EVENTS=$(EVENTS) $(GO) test -count=1 -timeout 120m -v -run 'EqualDuckDB|EqualFreshOnes' ./internal/figures/facts/scan
 	WEIR_EXACT_EVENTS=$(EVENTS) $(GO) test -count=1 -timeout 60m -v -run 'ClickHouseAgrees' ./views/orderlist
 	WEIR_BUSINESS_SEEDS=$${WEIR_BUSINESS_SEEDS:-1-200} $(GO) test -count=1 -timeout 120m -v -run 'AnyOrderOfConnecting' ./cmd/weir
 	WEIR_E2E=full $(GO) test -count=1 -timeout 60m -v -run DashboardInABrowser ./cmd/weir
@@ -237,7 +237,7 @@ kafka: ## start Apache Kafka on 127.0.0.1:9092 (KAFKA_PORT; needs Java 17 and Ma
 
 .PHONY: scenarios
 scenarios: ## run the scenario files on the simulator, the embedded broker and Kafka
-	$(SCENARIOS) $(GO) test -count=1 -v -run Scenario ./cmd/weir/internal/testkit/...
+	$(SCENARIOS) $(GO) test -count=1 -v -run Scenario ./internal/dev/testkit/...
 
 .PHONY: rewrite
 rewrite: ## rewrite scenarios, help and openapi.json, which tests compare with; then check git diff

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/querytest"
 	"weir/topology/rulebook"
 	"weir/topology/table"
 	"weir/views/api"
@@ -18,7 +19,6 @@ import (
 	"weir/views/incidents"
 	"weir/views/live"
 	"weir/views/query"
-	"weir/views/query/querytest"
 )
 
 type noOrders struct{ *querytest.Table }

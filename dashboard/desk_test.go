@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/querytest"
 	"weir/topology/alert"
 	"weir/topology/event"
 	"weir/topology/table"
@@ -19,7 +20,6 @@ import (
 	"weir/views/live"
 	"weir/views/orderlist"
 	"weir/views/query"
-	"weir/views/query/querytest"
 	"weir/views/search"
 )
 

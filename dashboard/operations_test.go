@@ -10,12 +10,12 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/querytest"
 	"weir/topology"
 	"weir/topology/event"
 	"weir/views/api"
 	"weir/views/deadletter"
 	"weir/views/live"
-	"weir/views/query/querytest"
 )
 
 // machinery is an installation of three instances, of which one takes partitions of group entities over, and its dead letters.

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"weir/dashboard"
+	"weir/internal/dev/testkit/querytest"
 	"weir/views/api"
 	"weir/views/live"
-	"weir/views/query/querytest"
 )
 
 // openShop is an hour of a shop and the same hour a week earlier, of which the newest events are old:

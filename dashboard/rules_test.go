@@ -7,10 +7,10 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/rulebooktest"
 	"weir/topology/rulebook"
 	"weir/topology/table"
 	"weir/views/api"
-	"weir/views/api/rulebooktest"
 	"weir/views/live"
 )
 

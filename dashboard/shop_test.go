@@ -4,11 +4,11 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/querytest"
 	"weir/topology/event"
 	"weir/views/api"
 	"weir/views/live"
 	"weir/views/query"
-	"weir/views/query/querytest"
 )
 
 func withShop(shop query.Shop) func(*api.Deps, *live.Config) {

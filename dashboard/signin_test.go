@@ -8,13 +8,13 @@ import (
 	"time"
 
 	"weir/dashboard"
+	"weir/internal/dev/testkit/querytest"
+	"weir/internal/dev/testkit/signintest"
+	"weir/internal/dev/testkit/tier"
 	"weir/topology/access"
-	"weir/topology/testkit/tier"
 	"weir/views/api"
 	"weir/views/live"
-	"weir/views/query/querytest"
 	"weir/views/signin"
-	"weir/views/signin/signintest"
 )
 
 func TestBrowserSignsInAgainAfterItsTokenWasRevoked(t *testing.T) {

@@ -17,7 +17,7 @@ import (
 	"strings"
 	"testing"
 
-	"weir/topology/testkit/tier"
+	"weir/internal/dev/testkit/tier"
 )
 
 // layers is the import rule of docs/architecture.md: cmd → configs → {views, dashboard} → processors → topology.
@@ -29,7 +29,7 @@ var restricted = map[string][]string{
 	"github.com/lovoo/goka": {"topology/engine/*.go", "topology/groupspec/*.go", "processors/*/group.go", "views/*.go"},
 	"github.com/IBM/sarama": {"topology/engine/*.go"},
 	"github.com/syndtr/goleveldb": {"topology/engine/*.go", "topology/broker/lastrows.go",
-		"cmd/weir/internal/bench/duties.go", "cmd/weir/internal/bench/floor_run.go"},
+		"internal/dev/bench/duties.go", "internal/dev/bench/floor_run.go"},
 	"github.com/prometheus/prometheus":        {"views/prom/*.go"},
 	"github.com/twmb/franz-go/pkg/kfake":      {"topology/broker/*.go"},
 	"go.opentelemetry.io/otel":                {"topology/tracing/*.go"},
@@ -45,7 +45,7 @@ var restricted = map[string][]string{
 
 // exceptions are files that break the rule on libraries for now. One that no longer does must go from here.
 var exceptions = map[string]string{
-	"cmd/weir/internal/pipeline/server.go": "github.com/lovoo/goka", // names the type of a view's options
+	"internal/app/pipeline/server.go": "github.com/lovoo/goka", // names the type of a view's options
 }
 
 type listed struct {

@@ -9,11 +9,11 @@ import (
 	"sync/atomic"
 	"time"
 
+	"weir/internal/figures/derived"
+	"weir/internal/support/tasks"
 	"weir/topology/event"
 	"weir/topology/retry"
 	rows "weir/topology/table"
-	"weir/views/internal/derived"
-	"weir/views/internal/tasks"
 	"weir/views/panics"
 	"weir/views/query"
 	"weir/views/search"

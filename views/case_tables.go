@@ -7,8 +7,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"weir/internal/support/tasks"
 	rows "weir/topology/table"
-	"weir/views/internal/tasks"
 	"weir/views/links"
 	"weir/views/query"
 	"weir/views/queue"

@@ -3,8 +3,8 @@ package views
 import (
 	"time"
 
+	"weir/internal/figures/derived"
 	rows "weir/topology/table"
-	"weir/views/internal/derived"
 )
 
 // ChangedOrders is like a Feed, for one reader that takes a quick look at every changed order. It reads each row from

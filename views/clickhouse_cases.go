@@ -12,8 +12,8 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
+	"weir/internal/figures/facts"
 	rows "weir/topology/table"
-	"weir/views/internal/facts"
 	"weir/views/links"
 	"weir/views/query"
 	"weir/views/queue"

@@ -9,9 +9,9 @@ import (
 	"slices"
 	"sync"
 
+	"weir/internal/figures/clickhouse"
+	"weir/internal/figures/facts"
 	rows "weir/topology/table"
-	"weir/views/internal/clickhouse"
-	"weir/views/internal/facts"
 	"weir/views/links"
 	"weir/views/orderlist"
 )

@@ -5,11 +5,11 @@ import (
 	"errors"
 	"time"
 
+	"weir/internal/figures/derived"
 	"weir/topology/engine"
 	"weir/topology/logic"
 	"weir/topology/retry"
 	rows "weir/topology/table"
-	"weir/views/internal/derived"
 	"weir/views/query"
 )
 

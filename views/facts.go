@@ -8,11 +8,11 @@ import (
 	"sync/atomic"
 	"time"
 
+	"weir/internal/figures/facts"
+	"weir/internal/figures/facts/store"
+	"weir/internal/figures/facts/stored"
+	"weir/internal/support/tasks"
 	"weir/topology/event"
-	"weir/views/internal/facts"
-	"weir/views/internal/facts/store"
-	"weir/views/internal/facts/stored"
-	"weir/views/internal/tasks"
 	"weir/views/query"
 )
 

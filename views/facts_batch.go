@@ -8,9 +8,9 @@ import (
 	"github.com/cespare/xxhash/v2"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"weir/internal/figures/facts/store"
 	"weir/processors/orders"
 	rows "weir/topology/table"
-	"weir/views/internal/facts/store"
 )
 
 const (

@@ -5,7 +5,7 @@ import (
 	"io"
 	"time"
 
-	"weir/views/internal/facts/benchmark"
+	"weir/internal/figures/facts/benchmark"
 )
 
 // BenchFacts runs `weir bench --config questions` in dir, and prints its table. The function cpu returns the process's

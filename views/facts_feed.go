@@ -13,13 +13,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"weir/internal/figures/facts/store"
+	"weir/internal/figures/facts/stored"
+	"weir/internal/support/spans"
+	"weir/internal/support/tasks"
 	"weir/topology"
 	"weir/topology/client"
 	"weir/topology/retry"
-	"weir/views/internal/facts/store"
-	"weir/views/internal/facts/stored"
-	"weir/views/internal/spans"
-	"weir/views/internal/tasks"
 	"weir/views/sink"
 )
 

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"time"
 
-	"weir/views/internal/facts/store"
-	"weir/views/internal/tasks"
+	"weir/internal/figures/facts/store"
+	"weir/internal/support/tasks"
 )
 
 // A purge rewrites much of the store. Unless `weir forget` waits for it, one purge therefore covers many erasures.

@@ -13,13 +13,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"weir/internal/figures/facts"
 	"weir/processors/orders"
 	"weir/topology"
 	"weir/topology/engine"
 	"weir/topology/event"
 	"weir/topology/table"
 	"weir/views"
-	"weir/views/internal/facts"
 )
 
 func soldTo(id, customer string) row {

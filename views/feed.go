@@ -3,7 +3,7 @@ package views
 import (
 	"sync"
 
-	"weir/views/internal/derived"
+	"weir/internal/figures/derived"
 )
 
 // Feed collects the keys of a table's changed rows for a reader that polls. Its memory is bounded.

@@ -13,10 +13,10 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
+	"weir/internal/dev/testkit/tier"
 	"weir/topology"
 	"weir/topology/event"
 	"weir/topology/table"
-	"weir/topology/testkit/tier"
 	"weir/views/api"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"sync"
 
-	"weir/views/internal/derived"
+	"weir/internal/figures/derived"
 	"weir/views/links"
 )
 

@@ -7,10 +7,10 @@ import (
 	"sync/atomic"
 	"time"
 
+	"weir/internal/support/tasks"
 	"weir/topology/retry"
 	rows "weir/topology/table"
 	"weir/views/find"
-	"weir/views/internal/tasks"
 	"weir/views/links"
 	"weir/views/orderlist"
 )

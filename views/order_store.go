@@ -4,10 +4,10 @@ import (
 	"context"
 	"slices"
 
+	"weir/internal/figures/facts"
+	"weir/internal/figures/facts/store"
+	"weir/internal/fraud/linkkeys"
 	rows "weir/topology/table"
-	"weir/views/internal/facts"
-	"weir/views/internal/facts/store"
-	"weir/views/internal/linkkeys"
 	"weir/views/links"
 	"weir/views/orderlist"
 )

@@ -16,6 +16,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"weir/internal/dev/testkit/querytest"
+	"weir/internal/support/tasks"
 	"weir/topology"
 	"weir/topology/client"
 	"weir/topology/engine"
@@ -23,9 +25,7 @@ import (
 	"weir/topology/metric/sketch"
 	"weir/topology/table"
 	"weir/views"
-	"weir/views/internal/tasks"
 	"weir/views/query"
-	"weir/views/query/querytest"
 )
 
 const partitions = 4

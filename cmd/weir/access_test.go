@@ -14,9 +14,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 
 	"weir/configs"
+	"weir/internal/dev/testkit/tier"
 	"weir/topology/access"
 	"weir/topology/client"
-	"weir/topology/testkit/tier"
 	"weir/views/tokens"
 )
 

@@ -11,10 +11,10 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"weir/cmd/weir/internal/env"
 	"weir/configs"
+	"weir/internal/app/env"
+	"weir/internal/dev/testkit/tier"
 	"weir/topology/statefile"
-	"weir/topology/testkit/tier"
 )
 
 // doorbell is a listener that counts its connections, and ends them at once.

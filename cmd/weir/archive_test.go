@@ -15,11 +15,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"weir/cmd/weir/internal/forget"
+	"weir/internal/dev/testkit/tier"
+	"weir/internal/operate/forget"
 	"weir/processors/orders"
 	"weir/topology"
 	"weir/topology/event"
-	"weir/topology/testkit/tier"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"weir/cmd/weir/internal/backup"
+	"weir/internal/operate/backup"
 	"weir/topology/broker"
 )
 

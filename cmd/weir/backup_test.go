@@ -19,9 +19,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"weir/cmd/weir/internal/env"
+	"weir/internal/app/env"
+	"weir/internal/dev/testkit/tier"
 	"weir/topology"
-	"weir/topology/testkit/tier"
 	"weir/views/api"
 )
 

@@ -15,11 +15,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/configs"
+	"weir/internal/dev/testkit/exact"
+	"weir/internal/dev/testkit/tier"
 	"weir/topology"
 	"weir/topology/event"
 	"weir/topology/sim/shop"
-	"weir/topology/testkit/exact"
-	"weir/topology/testkit/tier"
 )
 
 // spoiler makes records that are no events, of many kinds, from good ones. The same seed makes the same records.

@@ -6,8 +6,8 @@ import (
 	"regexp"
 	"testing"
 
-	"weir/topology/testkit/kafkatest"
-	"weir/topology/testkit/tier"
+	"weir/internal/dev/testkit/kafkatest"
+	"weir/internal/dev/testkit/tier"
 )
 
 func TestBenchAnswersQuestionsAsDuckDBDoes(t *testing.T) {

@@ -28,13 +28,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/configs"
+	"weir/internal/dev/testkit/atonce"
+	"weir/internal/dev/testkit/tier"
 	"weir/topology"
 	"weir/topology/client"
 	"weir/topology/event"
 	"weir/topology/statefile"
 	"weir/topology/table"
-	"weir/topology/testkit/atonce"
-	"weir/topology/testkit/tier"
 )
 
 var rewrite = flag.Bool("rewrite", false, "write testdata/help.golden anew")

@@ -14,8 +14,8 @@ import (
 	"github.com/pmezard/go-difflib/difflib"
 	"github.com/spf13/cobra"
 
-	"weir/cmd/weir/internal/definitions"
-	"weir/cmd/weir/internal/env"
+	"weir/internal/app/env"
+	"weir/internal/operate/definitions"
 	"weir/topology/rulebook"
 	"weir/views/api"
 )

@@ -10,11 +10,11 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"weir/cmd/weir/internal/env"
 	"weir/configs"
+	"weir/internal/app/env"
+	"weir/internal/dev/testkit/tier"
 	"weir/topology"
 	"weir/topology/access"
-	"weir/topology/testkit/tier"
 )
 
 const cardNumber, idLikeACard = "4111111111111111", "5555555555554444"

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"weir/topology/testkit/tier"
+	"weir/internal/dev/testkit/tier"
 	"weir/views/caseevents"
 )
 

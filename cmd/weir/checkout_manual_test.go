@@ -14,8 +14,8 @@ import (
 
 	esbuild "github.com/evanw/esbuild/pkg/api"
 
-	"weir/topology/testkit/kafkatest"
-	"weir/topology/testkit/tier"
+	"weir/internal/dev/testkit/kafkatest"
+	"weir/internal/dev/testkit/tier"
 )
 
 // runCheckoutExample runs a program from docs/checkout.md, and returns what it prints and what it logs.

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"weir/topology/testkit/clickhousetest"
-	"weir/views/live/livetest"
+	"weir/internal/dev/testkit/clickhousetest"
+	"weir/internal/dev/testkit/livetest"
 )
 
 func TestLiveWorkGoesOnWithoutClickHouseOrItsSink(t *testing.T) {

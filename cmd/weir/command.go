@@ -12,9 +12,9 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"weir/cmd/weir/internal/env"
-	"weir/cmd/weir/internal/node"
 	"weir/configs"
+	"weir/internal/app/env"
+	"weir/internal/app/node"
 	"weir/topology/enrich"
 	"weir/topology/spelling"
 )

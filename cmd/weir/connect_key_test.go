@@ -20,10 +20,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"weir/cmd/weir/internal/testkit/providertest"
+	"weir/internal/dev/testkit/providertest"
+	"weir/internal/dev/testkit/tier"
 	"weir/topology/sim/shop"
 	simhooks "weir/topology/sim/webhooks"
-	"weir/topology/testkit/tier"
 	"weir/views/api"
 )
 

@@ -13,8 +13,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"weir/cmd/weir/internal/env"
-	"weir/cmd/weir/internal/inspect"
+	"weir/internal/app/env"
+	"weir/internal/operate/inspect"
 	"weir/topology/alert"
 	"weir/topology/retry"
 	"weir/views/api"

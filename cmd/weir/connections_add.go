@@ -15,7 +15,7 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
-	"weir/cmd/weir/internal/env"
+	"weir/internal/app/env"
 	"weir/topology/client"
 	"weir/views/api"
 )

@@ -10,7 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"weir/cmd/weir/internal/env"
+	"weir/internal/app/env"
 	"weir/topology/event/provider"
 	"weir/topology/spelling"
 	"weir/views/api"

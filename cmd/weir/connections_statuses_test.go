@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"weir/cmd/weir/internal/testkit/providertest"
-	"weir/topology/testkit/tier"
+	"weir/internal/dev/testkit/providertest"
+	"weir/internal/dev/testkit/tier"
 )
 
 func TestAHiddenStatusCountsAsTheOwnerSays(t *testing.T) {

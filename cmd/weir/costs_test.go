@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"weir/cmd/weir/internal/bench"
+	"weir/internal/dev/bench"
+	"weir/internal/dev/testkit/tier"
 	"weir/topology/client"
-	"weir/topology/testkit/tier"
 )
 
 // These tests limit the work per event with the built-in metrics and rules. The limits are about 1.5 times the usual

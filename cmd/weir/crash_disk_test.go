@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"weir/topology/testkit/kafkatest"
+	"weir/internal/dev/testkit/kafkatest"
 )
 
 // smallDisk mounts a tmpfs of the given size and returns its path. Mounting requires root.

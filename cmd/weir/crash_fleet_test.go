@@ -23,7 +23,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"weir/cmd/weir/internal/bench"
+	"weir/internal/dev/bench"
 	"weir/topology"
 )
 

@@ -18,7 +18,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
-	"weir/topology/testkit/kafkatest"
+	"weir/internal/dev/testkit/kafkatest"
 )
 
 // kafkaCluster is three Apache Kafka brokers, any one of which may be away: all topics have three replicas, two of which must be in sync.

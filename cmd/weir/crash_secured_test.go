@@ -23,8 +23,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"weir/internal/dev/testkit/kafkatest"
 	"weir/topology/client"
-	"weir/topology/testkit/kafkatest"
 )
 
 // notExercised matches the ACLs that this test never triggers, such as those for alerts, dead letters, checkouts,

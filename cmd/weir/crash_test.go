@@ -24,17 +24,17 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/configs"
+	"weir/internal/dev/testkit/sampletest"
+	"weir/internal/dev/testkit/tier"
 	"weir/processors/alerts"
 	"weir/topology"
 	"weir/topology/broker"
 	"weir/topology/engine"
 	"weir/topology/event"
-	"weir/topology/event/sampletest"
 	"weir/topology/logic"
 	"weir/topology/metric"
 	"weir/topology/metric/sketch"
 	"weir/topology/table"
-	"weir/topology/testkit/tier"
 )
 
 // disturbance is how a crash test treats its processes.

@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"weir/cmd/weir/internal/testkit/mailtest"
+	"weir/internal/dev/testkit/mailtest"
+	"weir/internal/dev/testkit/tier"
 	simhooks "weir/topology/sim/webhooks"
-	"weir/topology/testkit/tier"
 )
 
 func (r *running) wantStatus(status int, token, method, path, body string, header ...string) string {

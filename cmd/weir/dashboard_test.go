@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"weir/topology/testkit/clickhousetest"
-	"weir/topology/testkit/tier"
+	"weir/internal/dev/testkit/clickhousetest"
+	"weir/internal/dev/testkit/tier"
 )
 
 const browserSuite = "../../dashboard/e2e"

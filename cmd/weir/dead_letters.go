@@ -12,9 +12,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"weir/cmd/weir/internal/env"
-	"weir/cmd/weir/internal/inspect"
-	"weir/cmd/weir/internal/pipeline"
+	"weir/internal/app/env"
+	"weir/internal/app/pipeline"
+	"weir/internal/operate/inspect"
 	"weir/topology/access"
 	"weir/topology/event"
 	"weir/topology/retry"

@@ -13,7 +13,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"weir/topology/testkit/tier"
+	"weir/internal/dev/testkit/tier"
 	"weir/views/api"
 	"weir/views/deadletter"
 )

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"unicode"
 
-	"weir/topology/testkit/kafkatest"
+	"weir/internal/dev/testkit/kafkatest"
 )
 
 // shopChanges inserts, updates and deletes rows in the shop's tables, including rows from Debezium's initial snapshot.

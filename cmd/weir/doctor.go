@@ -7,8 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"weir/cmd/weir/internal/checkup"
-	"weir/cmd/weir/internal/inspect"
+	"weir/internal/operate/checkup"
+	"weir/internal/operate/inspect"
 	"weir/views/doctor"
 )
 

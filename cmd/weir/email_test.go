@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"weir/cmd/weir/internal/testkit/mailtest"
+	"weir/internal/dev/testkit/mailtest"
 	"weir/topology/access"
 )
 

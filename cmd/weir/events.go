@@ -7,8 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"weir/cmd/weir/internal/generate"
-	"weir/cmd/weir/internal/replay"
+	"weir/internal/dev/generate"
+	"weir/internal/files/replay"
 	"weir/topology/sim/shop"
 )
 

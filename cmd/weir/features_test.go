@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"weir/topology/testkit/tier"
+	"weir/internal/dev/testkit/tier"
 )
 
 func TestFeaturesFromTheOrdersTableAreThoseFromFiles(t *testing.T) {

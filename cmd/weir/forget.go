@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"weir/cmd/weir/internal/forget"
+	"weir/internal/operate/forget"
 	"weir/topology/access"
 )
 

@@ -21,9 +21,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"weir/cmd/weir/internal/forget"
+	"weir/internal/dev/testkit/tier"
+	"weir/internal/operate/forget"
 	"weir/topology"
-	"weir/topology/testkit/tier"
 	"weir/views/api"
 )
 

@@ -18,10 +18,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"weir/cmd/weir/internal/forget"
+	"weir/internal/dev/testkit/tier"
+	"weir/internal/operate/forget"
 	"weir/topology"
 	"weir/topology/event/provider"
-	"weir/topology/testkit/tier"
 	"weir/views/api"
 )
 

@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/tier"
 	"weir/topology"
 	"weir/topology/broker"
-	"weir/topology/testkit/tier"
 )
 
 // ruleFile is a file of one rule.

@@ -10,12 +10,12 @@ import (
 	"time"
 
 	"weir/configs"
+	"weir/internal/dev/testkit/ruletest"
 	"weir/processors/entities"
 	"weir/topology/alert"
 	"weir/topology/event"
 	"weir/topology/rule"
 	"weir/topology/table"
-	"weir/topology/testkit/ruletest"
 )
 
 func shippedRules(t *testing.T) *rule.Set {

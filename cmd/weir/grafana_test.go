@@ -24,8 +24,8 @@ import (
 	"github.com/prometheus/prometheus/promql/parser"
 
 	"weir/configs"
+	"weir/internal/dev/testkit/tier"
 	"weir/topology/client"
-	"weir/topology/testkit/tier"
 	"weir/views/audit"
 	"weir/views/query"
 	rows "weir/views/sink"

@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/tier"
 	"weir/processors/orders"
-	"weir/topology/testkit/tier"
 	"weir/views/api"
 )
 

@@ -13,9 +13,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"weir/internal/dev/testkit/burst"
+	"weir/internal/dev/testkit/tier"
 	"weir/topology"
-	"weir/topology/testkit/burst"
-	"weir/topology/testkit/tier"
 )
 
 // hotEvents returns the number of events to send, from WEIR_HOT_EVENTS. It skips the test if that isn't set.

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"weir/topology/testkit/tier"
+	"weir/internal/dev/testkit/tier"
 )
 
 // postFor posts a body, and checks that the response has a text.

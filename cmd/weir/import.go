@@ -7,10 +7,10 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"weir/cmd/weir/internal/connect"
-	"weir/cmd/weir/internal/env"
-	"weir/cmd/weir/internal/importing"
 	"weir/configs"
+	"weir/internal/app/env"
+	"weir/internal/files/connect"
+	"weir/internal/files/importing"
 	"weir/topology/spelling"
 	"weir/views/imports"
 )

@@ -12,8 +12,8 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"weir/internal/dev/testkit/tier"
 	"weir/topology/access"
-	"weir/topology/testkit/tier"
 	"weir/views/imports"
 )
 

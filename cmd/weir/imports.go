@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"weir/cmd/weir/internal/env"
+	"weir/internal/app/env"
 	"weir/topology/event"
 	"weir/topology/retry"
 	"weir/topology/spelling"

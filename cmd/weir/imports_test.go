@@ -12,9 +12,9 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/tier"
 	"weir/topology"
 	"weir/topology/access"
-	"weir/topology/testkit/tier"
 	"weir/views/api"
 	"weir/views/imports"
 )

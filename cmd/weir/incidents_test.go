@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"weir/topology/testkit/tier"
+	"weir/internal/dev/testkit/tier"
 	"weir/views/incidents"
 )
 

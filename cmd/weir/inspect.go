@@ -12,7 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"weir/cmd/weir/internal/inspect"
+	"weir/internal/operate/inspect"
 	"weir/views/api"
 )
 

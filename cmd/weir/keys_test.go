@@ -10,8 +10,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"weir/internal/dev/testkit/tier"
 	"weir/processors/orders"
-	"weir/topology/testkit/tier"
 )
 
 // sendWithAnyKeys sends events the way a mix of producers would. Each event gets a random kind of key, and most land in

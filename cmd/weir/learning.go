@@ -13,10 +13,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"weir/cmd/weir/internal/definitions"
-	"weir/cmd/weir/internal/env"
-	"weir/cmd/weir/internal/inspect"
-	"weir/cmd/weir/internal/past"
+	"weir/internal/app/env"
+	"weir/internal/fraud/past"
+	"weir/internal/operate/definitions"
+	"weir/internal/operate/inspect"
 	"weir/topology"
 	"weir/topology/rule"
 	"weir/topology/rulebook"

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"weir/cmd/weir/internal/testkit/lifetest"
-	"weir/topology/testkit/tier"
+	"weir/internal/dev/testkit/lifetest"
+	"weir/internal/dev/testkit/tier"
 )
 
 // These seeds connect each kind of store before and after Stripe, and have two stores and two accounts. `make exact`

@@ -8,9 +8,9 @@ import (
 	"os"
 	"testing"
 
-	"weir/cmd/weir/internal/testkit/lifetest"
-	"weir/topology/testkit/exact"
-	"weir/topology/testkit/tier"
+	"weir/internal/dev/testkit/exact"
+	"weir/internal/dev/testkit/lifetest"
+	"weir/internal/dev/testkit/tier"
 )
 
 // `make life` chooses a longer scenario, and the setup.

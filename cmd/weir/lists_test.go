@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/tier"
 	"weir/topology"
-	"weir/topology/testkit/tier"
 	"weir/views/api"
 )
 

@@ -31,10 +31,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"weir/cmd/weir/internal/definitions"
-	"weir/cmd/weir/internal/env"
-	"weir/cmd/weir/internal/supervisor"
 	"weir/configs"
+	"weir/internal/app/env"
+	"weir/internal/app/supervisor"
+	"weir/internal/operate/definitions"
 	"weir/topology/broker"
 )
 

@@ -15,8 +15,8 @@ import (
 	"testing"
 	"time"
 
-	"weir/cmd/weir/internal/testkit/manualtest"
-	"weir/topology/testkit/tier"
+	"weir/internal/dev/testkit/manualtest"
+	"weir/internal/dev/testkit/tier"
 )
 
 // reader acts like a person who pastes the manual's commands into a shell, block by block. Every block must succeed.

@@ -12,10 +12,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"weir/cmd/weir/internal/connect"
-	"weir/cmd/weir/internal/env"
-	"weir/cmd/weir/internal/ingest"
-	"weir/cmd/weir/internal/replay"
+	"weir/internal/app/env"
+	"weir/internal/files/connect"
+	"weir/internal/files/replay"
+	"weir/internal/shops/ingest"
 	"weir/topology/event"
 )
 

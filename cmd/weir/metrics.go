@@ -10,8 +10,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"weir/cmd/weir/internal/definitions"
-	"weir/cmd/weir/internal/metricbook"
+	"weir/internal/figures/metricbook"
+	"weir/internal/operate/definitions"
 	"weir/topology/metric"
 	"weir/topology/rulebook"
 	"weir/topology/spelling"

@@ -11,10 +11,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"weir/cmd/weir/internal/definitions"
-	"weir/cmd/weir/internal/env"
-	"weir/cmd/weir/internal/inspect"
-	"weir/cmd/weir/internal/past"
+	"weir/internal/app/env"
+	"weir/internal/fraud/past"
+	"weir/internal/operate/definitions"
+	"weir/internal/operate/inspect"
 	"weir/topology/rulebook"
 	"weir/topology/spelling"
 	"weir/views/api"

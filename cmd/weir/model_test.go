@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"weir/topology/testkit/tier"
+	"weir/internal/dev/testkit/tier"
 	"weir/views/suggest"
 	"weir/views/train"
 )

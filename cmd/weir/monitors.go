@@ -9,8 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"weir/cmd/weir/internal/definitions"
-	"weir/cmd/weir/internal/metricbook"
+	"weir/internal/figures/metricbook"
+	"weir/internal/operate/definitions"
 	"weir/topology/rulebook"
 	"weir/topology/spelling"
 	"weir/views/api"

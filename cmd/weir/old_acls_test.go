@@ -12,8 +12,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"weir/internal/dev/testkit/tier"
 	"weir/topology"
-	"weir/topology/testkit/tier"
 )
 
 // TestWeirRunsWithACLsThatPredateDecisions denies the topics of lists, answers, holds and expired orders.

@@ -12,9 +12,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"weir/internal/dev/testkit/tier"
 	"weir/topology/assessment"
 	"weir/topology/client"
-	"weir/topology/testkit/tier"
 	"weir/views/api"
 	"weir/views/imports"
 	verdicts "weir/views/verdict"

@@ -12,8 +12,8 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"weir/cmd/weir/internal/env"
-	"weir/cmd/weir/internal/replay"
+	"weir/internal/app/env"
+	"weir/internal/files/replay"
 )
 
 // printJSON prints v for programs.

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"weir/topology/testkit/tier"
+	"weir/internal/dev/testkit/tier"
 )
 
 func TestPackagesHaveWhatAnInstallationNeeds(t *testing.T) {

@@ -10,10 +10,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"weir/cmd/weir/internal/capacity"
-	"weir/cmd/weir/internal/env"
-	"weir/cmd/weir/internal/provision"
 	"weir/configs"
+	"weir/internal/app/env"
+	"weir/internal/operate/capacity"
+	"weir/internal/operate/provision"
 )
 
 func newPlan(sys system) *cobra.Command {

@@ -21,11 +21,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"weir/internal/dev/testkit/kafkatest"
+	"weir/internal/dev/testkit/tier"
 	"weir/topology"
 	"weir/topology/event"
 	"weir/topology/sim/shop"
-	"weir/topology/testkit/kafkatest"
-	"weir/topology/testkit/tier"
 	"weir/views/api"
 )
 

@@ -19,8 +19,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"weir/cmd/weir/internal/env"
-	"weir/cmd/weir/internal/inspect"
+	"weir/internal/app/env"
+	"weir/internal/operate/inspect"
 	"weir/topology/event"
 	"weir/topology/metric"
 	"weir/views/api"

@@ -15,12 +15,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"weir/cmd/weir/internal/testkit/manualtest"
 	"weir/configs"
+	"weir/internal/dev/testkit/manualtest"
+	"weir/internal/dev/testkit/tier"
 	"weir/topology/event"
 	"weir/topology/metric"
 	"weir/topology/rule"
-	"weir/topology/testkit/tier"
 	"weir/views/monitors"
 	"weir/views/query"
 )

@@ -10,8 +10,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
 
+	"weir/internal/dev/testkit/tier"
 	"weir/topology/broker"
-	"weir/topology/testkit/tier"
 )
 
 // TestReadinessOfEachProcessAndCrash checks the health endpoints of an instance and a view server. With WEIR_CRASH set,

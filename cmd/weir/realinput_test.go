@@ -14,12 +14,12 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/exact"
+	"weir/internal/dev/testkit/sampletest"
+	"weir/internal/dev/testkit/tier"
 	"weir/processors/metrics"
 	"weir/processors/orders"
-	"weir/topology/event/sampletest"
 	"weir/topology/table"
-	"weir/topology/testkit/exact"
-	"weir/topology/testkit/tier"
 	"weir/views/api"
 )
 

@@ -15,8 +15,8 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/kafkatest"
 	"weir/topology"
-	"weir/topology/testkit/kafkatest"
 	"weir/views/api"
 )
 

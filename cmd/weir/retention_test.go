@@ -10,8 +10,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"weir/internal/dev/testkit/tier"
 	"weir/processors/orders"
-	"weir/topology/testkit/tier"
 	"weir/views/query"
 )
 

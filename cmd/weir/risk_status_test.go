@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/tier"
 	"weir/topology/outcome"
-	"weir/topology/testkit/tier"
 	"weir/views/api"
 	verdicts "weir/views/verdict"
 )

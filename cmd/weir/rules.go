@@ -12,7 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"weir/cmd/weir/internal/inspect"
+	"weir/internal/operate/inspect"
 	"weir/topology/rule"
 	"weir/topology/rulebook"
 	"weir/views/api"

@@ -13,9 +13,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"weir/cmd/weir/internal/definitions"
-	"weir/cmd/weir/internal/env"
-	"weir/cmd/weir/internal/past"
+	"weir/internal/app/env"
+	"weir/internal/fraud/past"
+	"weir/internal/operate/definitions"
 	"weir/topology/outcome"
 	"weir/topology/rulebook"
 	"weir/topology/window"

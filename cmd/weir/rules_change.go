@@ -10,10 +10,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"weir/cmd/weir/internal/definitions"
-	"weir/cmd/weir/internal/env"
-	"weir/cmd/weir/internal/inspect"
-	"weir/cmd/weir/internal/rules"
+	"weir/internal/app/env"
+	"weir/internal/fraud/rules"
+	"weir/internal/operate/definitions"
+	"weir/internal/operate/inspect"
 	"weir/topology/rule"
 	"weir/topology/rulebook"
 	"weir/topology/spelling"

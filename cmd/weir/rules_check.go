@@ -9,8 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"weir/cmd/weir/internal/definitions"
-	"weir/cmd/weir/internal/rules"
+	"weir/internal/fraud/rules"
+	"weir/internal/operate/definitions"
 	"weir/topology/rule"
 	"weir/topology/rulebook"
 	"weir/topology/spelling"

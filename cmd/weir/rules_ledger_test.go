@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"weir/topology/testkit/tier"
+	"weir/internal/dev/testkit/tier"
 )
 
 func TestRulesLedgerCountsLabelledAndBlockedOrders(t *testing.T) {

@@ -14,12 +14,12 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/tier"
 	"weir/topology"
 	"weir/topology/access"
 	"weir/topology/client"
 	"weir/topology/compacted"
 	"weir/topology/outcome/labelfile"
-	"weir/topology/testkit/tier"
 	"weir/views/accuracy"
 	"weir/views/api"
 	"weir/views/suggest"

@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"weir/cmd/weir/internal/node"
+	"weir/internal/app/node"
 )
 
 // nodeCommand completes weir up, process or serve.

@@ -16,8 +16,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"weir/internal/dev/testkit/tier"
 	"weir/topology"
-	"weir/topology/testkit/tier"
 )
 
 func TestRunbookForInstances(t *testing.T) {

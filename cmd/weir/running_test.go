@@ -28,8 +28,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"weir/cmd/weir/internal/pipeline"
 	"weir/configs"
+	"weir/internal/app/pipeline"
+	"weir/internal/dev/testkit/kafkatest"
+	"weir/internal/dev/testkit/tier"
 	"weir/processors/orders"
 	"weir/topology"
 	"weir/topology/client"
@@ -37,8 +39,6 @@ import (
 	"weir/topology/event"
 	"weir/topology/logic"
 	"weir/topology/table"
-	"weir/topology/testkit/kafkatest"
-	"weir/topology/testkit/tier"
 	"weir/views/api"
 	"weir/views/query"
 )

@@ -12,7 +12,7 @@ import (
 	"github.com/twmb/avro"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"weir/topology/testkit/tier"
+	"weir/internal/dev/testkit/tier"
 	"weir/views/api"
 )
 

@@ -22,7 +22,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/types/dynamicpb"
 
-	"weir/topology/testkit/kafkatest"
+	"weir/internal/dev/testkit/kafkatest"
 	"weir/views/api"
 )
 

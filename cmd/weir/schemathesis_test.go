@@ -8,9 +8,9 @@ import (
 	"path/filepath"
 	"testing"
 
-	"weir/topology/testkit/exact"
-	"weir/topology/testkit/kafkatest"
-	"weir/topology/testkit/tier"
+	"weir/internal/dev/testkit/exact"
+	"weir/internal/dev/testkit/kafkatest"
+	"weir/internal/dev/testkit/tier"
 	"weir/views/api"
 )
 

@@ -9,10 +9,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"weir/cmd/weir/internal/env"
-	"weir/cmd/weir/internal/inspect"
-	"weir/cmd/weir/internal/past"
 	"weir/configs"
+	"weir/internal/app/env"
+	"weir/internal/fraud/past"
+	"weir/internal/operate/inspect"
 )
 
 const serverFlag, tokenFlag, brokersFlag = "server", "token-file", "brokers"

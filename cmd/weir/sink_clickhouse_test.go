@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"weir/topology/testkit/clickhousetest"
+	"weir/internal/dev/testkit/clickhousetest"
 )
 
 // diffClickHouse compares each order's rows in ClickHouse with those in the server's embedded store.

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"weir/topology/testkit/kafkatest"
+	"weir/internal/dev/testkit/kafkatest"
 	"weir/views/api"
 	rows "weir/views/sink"
 )

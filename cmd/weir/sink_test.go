@@ -15,11 +15,11 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"weir/internal/dev/testkit/kafkatest"
 	"weir/topology"
 	"weir/topology/event"
 	"weir/topology/logic"
 	"weir/topology/metric"
-	"weir/topology/testkit/kafkatest"
 	"weir/views/api"
 	"weir/views/query"
 )

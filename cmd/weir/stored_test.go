@@ -12,7 +12,7 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
-	"weir/topology/testkit/tier"
+	"weir/internal/dev/testkit/tier"
 	"weir/views/doctor"
 )
 

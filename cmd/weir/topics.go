@@ -6,8 +6,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"weir/cmd/weir/internal/provision"
 	"weir/configs"
+	"weir/internal/operate/provision"
 	"weir/topology/client"
 	"weir/topology/window"
 )

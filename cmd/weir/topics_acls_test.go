@@ -12,9 +12,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"weir/cmd/weir/internal/provision"
+	"weir/internal/dev/testkit/tier"
+	"weir/internal/operate/provision"
 	"weir/topology/client"
-	"weir/topology/testkit/tier"
 )
 
 // securedShop enables the features that need extra ACLs, except for sources that need an intake group.

@@ -6,9 +6,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"weir/cmd/weir/internal/provision"
-	"weir/cmd/weir/internal/rekey"
 	"weir/configs"
+	"weir/internal/operate/provision"
+	"weir/internal/operate/rekey"
 	"weir/topology/repartition"
 )
 

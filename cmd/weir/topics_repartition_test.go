@@ -8,8 +8,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"weir/internal/dev/testkit/tier"
 	"weir/topology/client"
-	"weir/topology/testkit/tier"
 )
 
 // A shop adds partitions with weir topics repartition while weir is running.

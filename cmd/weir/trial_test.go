@@ -9,9 +9,9 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"weir/cmd/weir/internal/env"
+	"weir/internal/app/env"
+	"weir/internal/dev/testkit/tier"
 	"weir/topology"
-	"weir/topology/testkit/tier"
 )
 
 func TestARepairedAndRestoredShopKeepsItsKeyAndSignInAndStaysATrial(t *testing.T) {

@@ -12,9 +12,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"weir/internal/dev/testkit/tier"
 	"weir/topology"
 	"weir/topology/assessment"
-	"weir/topology/testkit/tier"
 	"weir/views/doctor"
 	verdicts "weir/views/verdict"
 )

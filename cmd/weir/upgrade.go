@@ -11,8 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"weir/cmd/weir/internal/checkup"
-	"weir/cmd/weir/internal/env"
+	"weir/internal/app/env"
+	"weir/internal/operate/checkup"
 	"weir/topology/access"
 	"weir/views/query"
 	"weir/views/upgrade"

@@ -18,12 +18,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/configs"
+	"weir/internal/dev/testkit/tier"
 	"weir/topology"
 	"weir/topology/access"
 	"weir/topology/alert"
 	"weir/topology/client"
 	"weir/topology/table"
-	"weir/topology/testkit/tier"
 	"weir/views/api"
 	"weir/views/tokens"
 )

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"weir/topology/testkit/tier"
+	"weir/internal/dev/testkit/tier"
 	"weir/views/imports"
 )
 

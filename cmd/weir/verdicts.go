@@ -10,7 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"weir/cmd/weir/internal/pipeline"
+	"weir/internal/app/pipeline"
 	"weir/views/api"
 )
 

@@ -15,9 +15,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"weir/internal/dev/testkit/tier"
 	"weir/topology/client"
 	"weir/topology/compacted"
-	"weir/topology/testkit/tier"
 )
 
 func TestOrdersAreHeldAndReleasedAcrossAKill(t *testing.T) {

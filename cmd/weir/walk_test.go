@@ -21,9 +21,9 @@ import (
 
 	"github.com/gorilla/websocket"
 
+	"weir/internal/dev/testkit/tier"
 	"weir/topology/access"
 	"weir/topology/event/provider"
-	"weir/topology/testkit/tier"
 	"weir/views/api"
 	"weir/views/live"
 	rows "weir/views/sink"

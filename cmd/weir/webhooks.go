@@ -13,8 +13,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"weir/cmd/weir/internal/env"
-	"weir/cmd/weir/internal/settings"
+	"weir/internal/app/env"
+	"weir/internal/shops/settings"
 	"weir/views/api"
 	"weir/views/webhook"
 )

@@ -15,9 +15,9 @@ import (
 	"testing"
 	"time"
 
-	"weir/cmd/weir/internal/testkit/providertest"
-	"weir/topology/testkit/kafkatest"
-	"weir/topology/testkit/tier"
+	"weir/internal/dev/testkit/kafkatest"
+	"weir/internal/dev/testkit/providertest"
+	"weir/internal/dev/testkit/tier"
 )
 
 // wooCart is a shopper's tries on one order, as testdata/wordpress.php reads them.

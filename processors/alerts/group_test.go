@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"weir/internal/dev/testkit/ruletest"
 	"weir/topology"
 	"weir/topology/alert"
 	"weir/topology/broker"
@@ -19,7 +20,6 @@ import (
 	"weir/topology/event"
 	"weir/topology/rule"
 	"weir/topology/table"
-	"weir/topology/testkit/ruletest"
 )
 
 const groupRules = `

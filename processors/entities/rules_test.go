@@ -11,13 +11,13 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/ruletest"
 	"weir/topology"
 	"weir/topology/event"
 	"weir/topology/logic"
 	"weir/topology/rule"
 	"weir/topology/sim"
 	"weir/topology/table"
-	"weir/topology/testkit/ruletest"
 	"weir/topology/watermark"
 )
 

@@ -4,8 +4,8 @@ import (
 	"errors"
 	"testing"
 
+	"weir/internal/dev/testkit/ruletest"
 	"weir/topology/event"
-	"weir/topology/testkit/ruletest"
 )
 
 func TestASeriesIsCompleteOnceItIsFilled(t *testing.T) {

@@ -10,11 +10,11 @@ import (
 	"github.com/cespare/xxhash/v2"
 	"pgregory.net/rapid"
 
+	"weir/internal/dev/testkit/eventtest"
 	"weir/topology/enrich"
 	"weir/topology/event"
 	"weir/topology/rule"
 	"weir/topology/table"
-	"weir/topology/testkit/eventtest"
 )
 
 const tierRules = `

@@ -9,10 +9,10 @@ import (
 
 	"pgregory.net/rapid"
 
+	"weir/internal/dev/testkit/ruletest"
 	"weir/topology/event"
 	"weir/topology/outcome"
 	"weir/topology/table"
-	"weir/topology/testkit/ruletest"
 )
 
 const fraudRules = `

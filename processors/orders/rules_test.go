@@ -10,10 +10,10 @@ import (
 
 	"pgregory.net/rapid"
 
+	"weir/internal/dev/testkit/ruletest"
 	"weir/topology/event"
 	"weir/topology/rule"
 	"weir/topology/table"
-	"weir/topology/testkit/ruletest"
 )
 
 // orderRules are one of each kind, quick enough for histories of a few milliseconds.

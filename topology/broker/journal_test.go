@@ -23,7 +23,7 @@ import (
 	"weir/topology/statefile"
 )
 
-// Random power cuts, with the real groups, are in TestPowerCuts of cmd/weir/internal/testkit/played.
+// Random power cuts, with the real groups, are in TestPowerCuts of internal/dev/testkit/played.
 
 const firstSegment = "partitions/orders-0/0.dat"
 

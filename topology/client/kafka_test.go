@@ -7,8 +7,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"weir/internal/dev/testkit/kafkatest"
 	"weir/topology/client"
-	"weir/topology/testkit/kafkatest"
 )
 
 // What the other tests show on a stand-in holds on Apache Kafka too.

@@ -25,8 +25,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
 
-	"weir/topology/testkit/atonce"
-	"weir/topology/testkit/tier"
+	"weir/internal/dev/testkit/atonce"
+	"weir/internal/dev/testkit/tier"
 )
 
 func TestClustersThatTakeLateCommitsAreKnown(t *testing.T) {

@@ -17,8 +17,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"weir/internal/dev/testkit/tier"
 	"weir/topology/client"
-	"weir/topology/testkit/tier"
 )
 
 // testCluster is a broker that several servers share.

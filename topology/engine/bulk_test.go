@@ -11,8 +11,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"weir/internal/dev/testkit/tier"
 	"weir/topology/event"
-	"weir/topology/testkit/tier"
 )
 
 func endBulk() {

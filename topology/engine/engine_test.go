@@ -16,10 +16,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"weir/internal/dev/testkit/tier"
 	"weir/topology/client"
 	"weir/topology/event"
 	"weir/topology/logic"
-	"weir/topology/testkit/tier"
 	"weir/topology/watermark"
 )
 

@@ -5,7 +5,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"weir/topology/testkit/tier"
+	"weir/internal/dev/testkit/tier"
 )
 
 func TestHurryInterruptsRestsOnceAndExpires(t *testing.T) {

@@ -17,9 +17,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"pgregory.net/rapid"
 
+	"weir/internal/dev/testkit/tier"
 	"weir/topology/client"
 	"weir/topology/logic"
-	"weir/topology/testkit/tier"
 )
 
 // When a view is notified of a row, it can read that row from the group's store without having its own copy. This still

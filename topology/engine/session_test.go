@@ -14,8 +14,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"weir/internal/dev/testkit/tier"
 	"weir/topology/client"
-	"weir/topology/testkit/tier"
 )
 
 // joinAndFreeze makes a member of the group that takes its assignment and is not heard of any more. Whoever joins after it waits for

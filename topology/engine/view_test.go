@@ -7,8 +7,8 @@ import (
 	"github.com/lovoo/goka/codec"
 	"go.uber.org/goleak"
 
+	"weir/internal/dev/testkit/tier"
 	"weir/topology/client"
-	"weir/topology/testkit/tier"
 )
 
 // Callers retry until a table exists, so a failed attempt must not leak goroutines.

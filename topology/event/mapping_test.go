@@ -10,7 +10,7 @@ import (
 
 	"github.com/goccy/go-yaml"
 
-	"weir/topology/event/sampletest"
+	"weir/internal/dev/testkit/sampletest"
 )
 
 // checkSample parses a provider's sample and compares it with the event expected for that set of samples.

@@ -13,7 +13,7 @@ import (
 	"github.com/bojanz/currency"
 	"github.com/klauspost/compress/zstd"
 
-	"weir/topology/event/sampletest"
+	"weir/internal/dev/testkit/sampletest"
 )
 
 // TestRealFiles parses every line of real shops' events: none is malformed, and counts and sums by type and currency are

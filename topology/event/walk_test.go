@@ -7,7 +7,7 @@ import (
 	"sync"
 	"testing"
 
-	"weir/topology/testkit/tier"
+	"weir/internal/dev/testkit/tier"
 )
 
 // parseWith parses a record using the given walk, and therefore its name cache.

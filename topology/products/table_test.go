@@ -11,8 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"weir/internal/dev/testkit/tier"
 	"weir/topology/client"
-	"weir/topology/testkit/tier"
 )
 
 // flakyDecoder simulates a schema registry whose first request fails. It decodes a zero byte followed by JSON.

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"weir/topology/testkit/tier"
+	"weir/internal/dev/testkit/tier"
 )
 
 func TestRestartBacksOffUntilARunHasLasted(t *testing.T) {

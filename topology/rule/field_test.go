@@ -4,9 +4,9 @@ import (
 	"strings"
 	"testing"
 
+	"weir/internal/dev/testkit/eventtest"
 	"weir/topology/event"
 	"weir/topology/table"
-	"weir/topology/testkit/eventtest"
 )
 
 // matches reports whether a rule without features matches an event.

@@ -17,10 +17,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"weir/internal/dev/testkit/kafkatest"
+	"weir/internal/dev/testkit/tier"
 	"weir/topology/broker"
 	"weir/topology/client"
-	"weir/topology/testkit/kafkatest"
-	"weir/topology/testkit/tier"
 )
 
 func embedded(t *testing.T, cfg broker.Config) *broker.Broker {

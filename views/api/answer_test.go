@@ -12,12 +12,12 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/querytest"
 	"weir/topology/event"
 	"weir/topology/table"
 	"weir/views"
 	"weir/views/api"
 	"weir/views/query"
-	"weir/views/query/querytest"
 )
 
 func (s *shop) ask(t *testing.T, path string, header ...string) *httptest.ResponseRecorder {

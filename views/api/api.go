@@ -8,13 +8,13 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"weir/internal/figures/questions"
 	"weir/topology"
 	"weir/topology/event"
 	"weir/topology/lists"
 	"weir/views/checkout"
 	"weir/views/demo"
 	"weir/views/imports"
-	"weir/views/internal/questions"
 	"weir/views/labels"
 	"weir/views/learning"
 	"weir/views/ledger"

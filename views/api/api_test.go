@@ -13,12 +13,12 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"weir/internal/dev/testkit/querytest"
 	"weir/topology/event"
 	"weir/topology/table"
 	"weir/views"
 	"weir/views/api"
 	"weir/views/query"
-	"weir/views/query/querytest"
 	"weir/views/search"
 )
 

@@ -5,10 +5,10 @@ import (
 	"strings"
 	"testing"
 
+	"weir/internal/dev/testkit/routetest"
+	"weir/internal/figures/definitions"
 	"weir/topology/metric"
 	"weir/topology/monitor"
-	"weir/views/internal/definitions"
-	"weir/views/internal/routetest"
 	"weir/views/monitors"
 	"weir/views/panels"
 )

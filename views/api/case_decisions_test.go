@@ -7,13 +7,13 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/queuetest"
 	"weir/topology/access"
 	"weir/topology/lists"
 	"weir/topology/table"
 	"weir/views/api"
 	liststore "weir/views/lists"
 	"weir/views/queue"
-	"weir/views/queue/queuetest"
 	"weir/views/triage"
 )
 

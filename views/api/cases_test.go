@@ -12,13 +12,13 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/querytest"
+	"weir/internal/dev/testkit/queuetest"
 	"weir/topology/access"
 	"weir/topology/alert"
 	"weir/topology/table"
 	"weir/views/api"
-	"weir/views/query/querytest"
 	"weir/views/queue"
-	"weir/views/queue/queuetest"
 	"weir/views/search"
 )
 

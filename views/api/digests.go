@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"context"
 
-	"weir/views/internal/digest/publish"
-	"weir/views/internal/facts/figures"
+	"weir/internal/figures/digest/publish"
+	"weir/internal/figures/facts/figures"
 	"weir/views/panels"
 )
 

@@ -10,10 +10,10 @@ import (
 	"sync"
 	"testing"
 
+	"weir/internal/dev/testkit/livetest"
+	"weir/internal/dev/testkit/tier"
 	"weir/topology/access"
-	"weir/topology/testkit/tier"
 	"weir/views/api"
-	"weir/views/live/livetest"
 )
 
 // follow subscribes with a token, and waits for the first answers.

@@ -6,10 +6,10 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/figures/facts"
+	"weir/internal/figures/facts/factstest"
 	"weir/topology/event"
 	"weir/topology/table"
-	"weir/views/internal/facts"
-	"weir/views/internal/facts/factstest"
 	"weir/views/query"
 )
 

@@ -8,9 +8,9 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"weir/internal/dev/testkit/rulebooktest"
 	"weir/topology/rulebook"
 	"weir/views/api"
-	"weir/views/api/rulebooktest"
 	"weir/views/query"
 )
 

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
+	"weir/internal/dev/testkit/eventtest"
 	"weir/topology/alert"
 	"weir/topology/event"
-	"weir/topology/testkit/eventtest"
 	"weir/views/live"
 	"weir/views/personal"
 	"weir/views/query"

@@ -9,11 +9,11 @@ import (
 	"strings"
 	"testing"
 
+	"weir/internal/figures/facts"
+	"weir/internal/figures/facts/factstest"
+	"weir/internal/figures/names"
 	"weir/topology/access"
 	"weir/views/api"
-	"weir/views/internal/facts"
-	"weir/views/internal/facts/factstest"
-	"weir/views/internal/names"
 	"weir/views/personal"
 )
 

@@ -9,12 +9,12 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/eventtest"
+	"weir/internal/figures/facts"
+	"weir/internal/figures/facts/factstest"
 	"weir/topology/access"
 	"weir/topology/event"
-	"weir/topology/testkit/eventtest"
 	"weir/views/api"
-	"weir/views/internal/facts"
-	"weir/views/internal/facts/factstest"
 	"weir/views/personal"
 )
 

@@ -11,11 +11,11 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/figures/facts"
+	"weir/internal/figures/facts/factstest"
 	"weir/topology/access"
 	"weir/topology/event"
 	"weir/views/api"
-	"weir/views/internal/facts"
-	"weir/views/internal/facts/factstest"
 	"weir/views/personal"
 	"weir/views/query"
 )

@@ -9,10 +9,10 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/signintest"
 	"weir/topology/access"
 	"weir/views/api"
 	"weir/views/signin"
-	"weir/views/signin/signintest"
 )
 
 // roster is an in-memory api.PeopleBook.

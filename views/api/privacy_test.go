@@ -14,11 +14,12 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/eventtest"
+	"weir/internal/dev/testkit/queuetest"
 	"weir/topology/access"
 	"weir/topology/assessment"
 	"weir/topology/event"
 	"weir/topology/table"
-	"weir/topology/testkit/eventtest"
 	"weir/views"
 	"weir/views/api"
 	"weir/views/assessments"
@@ -26,7 +27,6 @@ import (
 	"weir/views/personal"
 	"weir/views/query"
 	"weir/views/queue"
-	"weir/views/queue/queuetest"
 	"weir/views/search"
 )
 

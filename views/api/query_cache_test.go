@@ -4,9 +4,9 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"weir/internal/dev/testkit/querytest"
 	"weir/views/api"
 	"weir/views/query"
-	"weir/views/query/querytest"
 )
 
 // countingTable counts calls to Scan.

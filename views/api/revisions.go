@@ -1,8 +1,8 @@
 package api
 
 import (
+	"weir/internal/figures/definitions"
 	"weir/topology/rulebook"
-	"weir/views/internal/definitions"
 )
 
 // RevisionsPath returns the path that lists and adds the revisions of the rules, metrics or monitors.

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/rulebooktest"
 	ordersgroup "weir/processors/orders"
 	"weir/topology/access"
 	"weir/topology/assessment"
@@ -14,7 +15,6 @@ import (
 	"weir/topology/rule"
 	"weir/topology/rulebook"
 	"weir/views/api"
-	"weir/views/api/rulebooktest"
 	"weir/views/checkout"
 	"weir/views/decide"
 	"weir/views/personal"

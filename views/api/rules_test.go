@@ -9,9 +9,9 @@ import (
 	"strings"
 	"testing"
 
+	"weir/internal/dev/testkit/rulebooktest"
 	"weir/topology/rulebook"
 	"weir/views/api"
-	"weir/views/api/rulebooktest"
 )
 
 // openRules serves a rule book of one rule, card_testing, at revision 3.

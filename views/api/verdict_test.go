@@ -7,12 +7,12 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/ruletest"
 	"weir/topology/access"
 	"weir/topology/assessment"
 	"weir/topology/event"
 	"weir/topology/rule"
 	"weir/topology/table"
-	"weir/topology/testkit/ruletest"
 	"weir/views/api"
 	verdicts "weir/views/verdict"
 )

@@ -8,7 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"weir/views/internal/tasks"
+	"weir/internal/support/tasks"
 	"weir/views/panics"
 )
 

@@ -10,11 +10,11 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"weir/internal/support/tasks"
 	"weir/topology/assessment"
 	"weir/topology/client"
 	"weir/topology/compacted"
 	"weir/topology/retry"
-	"weir/views/internal/tasks"
 )
 
 // Hooks connect a Service to the parts that answer and judge. Each may be nil.

@@ -7,11 +7,11 @@ import (
 	"sync"
 	"time"
 
+	"weir/internal/figures/facts"
+	"weir/internal/figures/facts/figures"
+	"weir/internal/figures/facts/scan"
+	"weir/internal/figures/questions"
 	"weir/topology/access"
-	"weir/views/internal/facts"
-	"weir/views/internal/facts/figures"
-	"weir/views/internal/facts/scan"
-	"weir/views/internal/questions"
 	"weir/views/route"
 )
 

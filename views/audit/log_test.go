@@ -16,11 +16,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/configs"
+	"weir/internal/dev/testkit/tier"
 	"weir/topology"
 	"weir/topology/access"
 	"weir/topology/client"
 	"weir/topology/erasure"
-	"weir/topology/testkit/tier"
 )
 
 var noon = time.Date(2026, 3, 14, 12, 0, 0, 0, time.UTC)

@@ -11,13 +11,13 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"weir/internal/figures/definitions"
 	"weir/topology/access"
 	"weir/topology/alert"
 	"weir/topology/rule"
 	"weir/topology/rulebook"
 	"weir/views/backtest"
 	"weir/views/cases"
-	"weir/views/internal/definitions"
 	"weir/views/queue"
 	"weir/views/route"
 )

@@ -8,10 +8,10 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"weir/internal/figures/definitions"
 	"weir/topology/access"
 	"weir/topology/rule"
 	"weir/topology/rulebook"
-	"weir/views/internal/definitions"
 	"weir/views/personal"
 	"weir/views/query"
 	"weir/views/route"

@@ -6,12 +6,12 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/queuetest"
 	"weir/topology/alert"
 	"weir/topology/rule"
 	"weir/topology/table"
 	"weir/views/backtest"
 	"weir/views/queue"
-	"weir/views/queue/queuetest"
 )
 
 func TestActionsOfIncludesTheBands(t *testing.T) {

@@ -9,12 +9,12 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/ruletest"
 	"weir/topology/alert"
 	"weir/topology/event"
 	"weir/topology/rule"
 	"weir/topology/sim"
 	"weir/topology/sim/shop"
-	"weir/topology/testkit/ruletest"
 )
 
 // loadRules compiles testdata/rules.yaml, each time anew.

@@ -11,10 +11,10 @@ import (
 	"time"
 
 	"weir/configs"
+	"weir/internal/dev/testkit/tier"
 	"weir/topology"
 	"weir/topology/rule"
 	"weir/topology/sim/shop"
-	"weir/topology/testkit/tier"
 )
 
 // shippedRules are the rules that weir comes with.

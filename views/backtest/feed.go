@@ -7,12 +7,12 @@ import (
 	"slices"
 	"strings"
 
+	"weir/internal/support/heaps"
 	"weir/topology"
 	"weir/topology/event"
 	"weir/topology/outcome"
 	"weir/topology/sim"
 	"weir/topology/table"
-	"weir/views/internal/heaps"
 )
 
 // feed passes labels to the rules, each at the time when it became known: those that aren't among the events, and

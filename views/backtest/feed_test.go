@@ -3,9 +3,9 @@ package backtest
 import (
 	"testing"
 
+	"weir/internal/dev/testkit/ruletest"
 	"weir/topology/event"
 	"weir/topology/table"
-	"weir/topology/testkit/ruletest"
 )
 
 const afterReports = `

@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"weir/internal/support/heaps"
 	"weir/topology/client"
 	"weir/topology/engine"
 	"weir/topology/event"
@@ -23,7 +24,6 @@ import (
 	"weir/topology/schema/frame"
 	"weir/topology/sim"
 	"weir/topology/table"
-	"weir/views/internal/heaps"
 )
 
 // History is what the source topics hold, up to the moment when it was opened.

@@ -9,11 +9,11 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/ruletest"
 	"weir/topology/event"
 	"weir/topology/rule"
 	"weir/topology/sim/shop"
 	"weir/topology/table"
-	"weir/topology/testkit/ruletest"
 )
 
 var noon = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)

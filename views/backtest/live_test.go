@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/tier"
 	"weir/processors/alerts"
 	"weir/processors/aliases"
 	"weir/processors/entities"
@@ -22,7 +23,6 @@ import (
 	"weir/topology/rule"
 	"weir/topology/sim"
 	"weir/topology/table"
-	"weir/topology/testkit/tier"
 )
 
 // A backtest over a recorded day finds, alert for alert, what ran live. Live is a simulated cluster of four partitions and three

@@ -7,12 +7,12 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/ruletest"
 	"weir/topology/event"
 	"weir/topology/outcome"
 	"weir/topology/sim"
 	"weir/topology/sim/lines"
 	"weir/topology/table"
-	"weir/topology/testkit/ruletest"
 	"weir/views/accuracy"
 )
 

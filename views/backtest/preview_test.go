@@ -10,11 +10,11 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/ruletest"
 	"weir/topology/event"
 	"weir/topology/rule"
 	"weir/topology/sim"
 	"weir/topology/sim/lines"
-	"weir/topology/testkit/ruletest"
 	"weir/views/query"
 )
 

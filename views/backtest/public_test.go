@@ -10,10 +10,10 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/tier"
 	"weir/topology/event"
 	"weir/topology/event/jsonfile"
 	"weir/topology/sim"
-	"weir/topology/testkit/tier"
 )
 
 // publicEvents reads files of a public data set, and sorts their events by time.

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/ruletest"
 	"weir/processors/entities"
 	"weir/topology"
 	"weir/topology/event"
@@ -13,7 +14,6 @@ import (
 	"weir/topology/rule"
 	"weir/topology/sim"
 	"weir/topology/table"
-	"weir/topology/testkit/ruletest"
 )
 
 const storedRules = beforeRules + `features:

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"weir/internal/dev/testkit/ruletest"
 	"weir/processors/alerts"
 	"weir/processors/entities"
 	"weir/processors/orders"
@@ -16,7 +17,6 @@ import (
 	"weir/topology/rule"
 	"weir/topology/sim"
 	"weir/topology/table"
-	"weir/topology/testkit/ruletest"
 )
 
 const (

@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/exact"
 	"weir/topology/event"
 	"weir/topology/sim"
-	"weir/topology/testkit/exact"
 	"weir/views/demo"
 )
 

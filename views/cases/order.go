@@ -6,12 +6,12 @@ import (
 	"strings"
 	"time"
 
+	"weir/internal/fraud/marks"
 	"weir/processors/orders"
 	"weir/topology/assessment"
 	"weir/topology/event"
 	"weir/topology/outcome"
 	"weir/topology/table"
-	"weir/views/internal/marks"
 	"weir/views/links"
 )
 

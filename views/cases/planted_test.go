@@ -7,10 +7,10 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/exact"
 	"weir/topology/sim"
 	"weir/topology/sim/shop"
 	"weir/topology/table"
-	"weir/topology/testkit/exact"
 	"weir/views/links"
 )
 

@@ -9,12 +9,12 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/ruletest"
 	"weir/topology/alert"
 	"weir/topology/event"
 	"weir/topology/sim"
 	"weir/topology/sim/lines"
 	"weir/topology/table"
-	"weir/topology/testkit/ruletest"
 	"weir/views/query"
 )
 

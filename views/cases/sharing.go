@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"weir/internal/fraud/marks"
 	"weir/topology/event"
-	"weir/views/internal/marks"
 	"weir/views/links"
 )
 

@@ -3,9 +3,9 @@ package checkout
 import (
 	"testing"
 
+	"weir/internal/dev/testkit/ruletest"
 	"weir/topology/assessment"
 	"weir/topology/rule"
-	"weir/topology/testkit/ruletest"
 	"weir/views/decide"
 	"weir/views/holdout"
 )

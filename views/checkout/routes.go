@@ -9,9 +9,9 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"weir/internal/support/bodies"
 	"weir/topology/access"
 	"weir/topology/assessment"
-	"weir/views/internal/bodies"
 	"weir/views/route"
 )
 

@@ -15,12 +15,12 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"weir/internal/dev/testkit/tier"
 	"weir/processors/orders"
 	"weir/topology/assessment"
 	"weir/topology/event"
 	"weir/topology/rule"
 	"weir/topology/table"
-	"weir/topology/testkit/tier"
 	"weir/views/decide"
 )
 

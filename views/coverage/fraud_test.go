@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"weir/topology/testkit/ruletest"
+	"weir/internal/dev/testkit/ruletest"
 )
 
 func TestFraudCoverage(t *testing.T) {

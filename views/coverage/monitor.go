@@ -10,11 +10,11 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"weir/internal/figures/derived"
+	"weir/internal/support/tasks"
 	"weir/topology/event/provider"
 	"weir/topology/rule"
 	"weir/topology/table"
-	"weir/views/internal/derived"
-	"weir/views/internal/tasks"
 	"weir/views/query"
 )
 

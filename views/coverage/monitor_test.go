@@ -12,13 +12,13 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"weir/internal/dev/testkit/ruletest"
+	"weir/internal/dev/testkit/tier"
+	"weir/internal/figures/derived"
+	"weir/internal/figures/derived/derivedtest"
 	"weir/topology/event"
 	"weir/topology/rule"
 	"weir/topology/table"
-	"weir/topology/testkit/ruletest"
-	"weir/topology/testkit/tier"
-	"weir/views/internal/derived"
-	"weir/views/internal/derived/derivedtest"
 	"weir/views/query"
 )
 

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/ruletest"
 	"weir/processors/orders"
 	"weir/topology"
 	"weir/topology/event"
@@ -15,7 +16,6 @@ import (
 	"weir/topology/sim"
 	"weir/topology/sim/lines"
 	"weir/topology/table"
-	"weir/topology/testkit/ruletest"
 )
 
 // surveyOf runs events through the orders group, and surveys its rows. If a provider is given, the events are its own.

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
+	"weir/internal/figures/facts/stored"
 	"weir/topology/event"
 	"weir/topology/table"
-	"weir/views/internal/facts/stored"
 )
 
 // ProviderHealth says whether a shop system or payment provider is still sending webhooks.

@@ -10,13 +10,13 @@ import (
 	"time"
 	"unique"
 
+	"weir/internal/figures/derived"
+	"weir/internal/figures/facts"
+	"weir/internal/figures/facts/stored"
 	"weir/topology/event"
 	"weir/topology/event/provider"
 	"weir/topology/rule"
 	"weir/topology/table"
-	"weir/views/internal/derived"
-	"weir/views/internal/facts"
-	"weir/views/internal/facts/stored"
 )
 
 // Follow makes the monitor query the server's facts, if it has any, instead of reading the whole table for each result.

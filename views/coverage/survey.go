@@ -7,11 +7,11 @@ import (
 	"time"
 	"unique"
 
+	"weir/internal/figures/facts/stored"
 	"weir/topology/event"
 	"weir/topology/event/provider"
 	"weir/topology/rule"
 	"weir/topology/table"
-	"weir/views/internal/facts/stored"
 	"weir/views/query"
 )
 

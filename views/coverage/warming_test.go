@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"weir/topology/testkit/ruletest"
+	"weir/internal/dev/testkit/ruletest"
 )
 
 // upgraded is an entities table with one new partition, and one that has run with other features.

@@ -8,13 +8,13 @@ import (
 
 	"google.golang.org/protobuf/encoding/protowire"
 
+	"weir/internal/fraud/marks"
 	"weir/topology/alert"
 	"weir/topology/assessment"
 	"weir/topology/event"
 	"weir/topology/outcome"
 	"weir/topology/rule"
 	"weir/topology/table"
-	"weir/views/internal/marks"
 )
 
 // ownKinds are the kinds of entity that belong to one shopper. All others, such as an IP address, may be shared by

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/tier"
 	"weir/processors/entities"
 	"weir/topology"
 	"weir/topology/assessment"
@@ -19,7 +20,6 @@ import (
 	"weir/topology/rule"
 	"weir/topology/sim/shop"
 	"weir/topology/table"
-	"weir/topology/testkit/tier"
 	"weir/views/dataset"
 )
 

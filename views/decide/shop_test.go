@@ -9,11 +9,11 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/tier"
 	"weir/topology/assessment"
 	"weir/topology/event"
 	"weir/topology/rule"
 	"weir/topology/sim/shop"
-	"weir/topology/testkit/tier"
 )
 
 // answered is a request about one event of a generated shop.

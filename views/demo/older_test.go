@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/tier"
 	"weir/topology/event"
-	"weir/topology/testkit/tier"
 )
 
 func TestRecentDaysComeFirstAndOlderOnesSurviveCrashes(t *testing.T) {

@@ -9,12 +9,12 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/querytest"
+	"weir/internal/dev/testkit/tier"
 	"weir/topology/event"
 	"weir/topology/metric"
-	"weir/topology/testkit/tier"
 	"weir/views/normal"
 	"weir/views/query"
-	"weir/views/query/querytest"
 )
 
 // eachOrder calls fn with the events of each order that a shop gets in a period.

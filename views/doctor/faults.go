@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"weir/internal/operate/faults"
 	"weir/topology"
-	"weir/views/internal/faults"
 )
 
 const (

@@ -11,12 +11,12 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"weir/internal/fraud/unjudged"
+	"weir/internal/operate/faults"
 	"weir/topology/client"
 	"weir/topology/retry"
 	"weir/topology/spelling"
 	"weir/views/flow"
-	"weir/views/internal/faults"
-	"weir/views/internal/unjudged"
 	"weir/views/status"
 )
 

@@ -10,12 +10,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"weir/internal/fraud/unjudged"
 	"weir/topology"
 	"weir/topology/client"
 	"weir/topology/engine"
 	"weir/topology/logic"
 	"weir/topology/table"
-	"weir/views/internal/unjudged"
 )
 
 const (

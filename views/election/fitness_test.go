@@ -12,10 +12,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"weir/internal/dev/testkit/tier"
 	"weir/topology/broker"
 	"weir/topology/client"
 	"weir/topology/retry"
-	"weir/topology/testkit/tier"
 )
 
 var testDuties = []string{"cases", "holds"}

@@ -5,9 +5,9 @@ import (
 	"context"
 	"time"
 
+	"weir/internal/fraud/alerts"
+	"weir/internal/support/bodies"
 	"weir/topology/access"
-	"weir/views/internal/alerts"
-	"weir/views/internal/bodies"
 	"weir/views/personal"
 	"weir/views/query"
 	"weir/views/queue"

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"weir/views/internal/bodies"
-	"weir/views/internal/linkkeys"
+	"weir/internal/fraud/linkkeys"
+	"weir/internal/support/bodies"
 	"weir/views/links"
 	"weir/views/query"
 	"weir/views/queue"

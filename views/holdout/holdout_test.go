@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/ruletest"
 	"weir/topology/assessment"
 	"weir/topology/rule"
-	"weir/topology/testkit/ruletest"
 	"weir/views/decide"
 )
 

@@ -10,9 +10,9 @@ import (
 	"strings"
 	"time"
 
+	"weir/internal/files/crosscheck"
 	"weir/topology/event"
 	"weir/topology/spelling"
-	"weir/views/imports/internal/crosscheck"
 )
 
 // Answers holds the user's answers about the files. An empty field is detected, or becomes a Question.

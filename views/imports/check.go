@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
+	"weir/internal/files/crosscheck"
 	"weir/topology/sheet/detect"
 	"weir/topology/spelling"
-	"weir/views/imports/internal/crosscheck"
 )
 
 // ShopFigures are the orders and sales that the shop itself shows for the period of the files.

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"weir/internal/files/crosscheck"
 	"weir/topology/sheet/detect"
-	"weir/views/imports/internal/crosscheck"
 )
 
 // crosscheck compares the readings with the tables' values. It sets the survey's questions, which are the detector's

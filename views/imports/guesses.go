@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strings"
 
+	"weir/internal/files/crosscheck"
 	"weir/topology/sheet"
 	"weir/topology/sheet/join"
-	"weir/views/imports/internal/crosscheck"
 )
 
 // A confirmed guess is stored with its import, as the answers that read a table with its header in the same way.

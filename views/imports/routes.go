@@ -13,9 +13,9 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"weir/internal/shops/intake"
 	"weir/topology/access"
 	"weir/topology/statefile"
-	"weir/views/internal/intake"
 	"weir/views/route"
 )
 

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"strings"
 
+	"weir/internal/files/crosscheck"
 	"weir/topology/event"
 	"weir/topology/sheet/join"
 	"weir/topology/spelling"
-	"weir/views/imports/internal/crosscheck"
 )
 
 const acceptSales = "sales" // the value of --accept that imports paid orders which the shop's figures leave out

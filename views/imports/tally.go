@@ -9,10 +9,10 @@ import (
 	"strings"
 	"time"
 
+	"weir/internal/files/crosscheck"
 	"weir/topology/event"
 	"weir/topology/sheet/join"
 	"weir/topology/spelling"
-	"weir/views/imports/internal/crosscheck"
 )
 
 // StatusCount adds up the orders that have one status.

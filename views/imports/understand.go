@@ -14,12 +14,12 @@ import (
 	"strings"
 	"time"
 
+	"weir/internal/files/crosscheck"
 	"weir/topology/event"
 	"weir/topology/event/jsonfile"
 	"weir/topology/sheet"
 	"weir/topology/sheet/detect"
 	"weir/topology/sheet/join"
-	"weir/views/imports/internal/crosscheck"
 )
 
 // Options holds what an import needs besides its files.

@@ -14,7 +14,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"weir/topology/testkit/tier"
+	"weir/internal/dev/testkit/tier"
 )
 
 // withUploads runs a test on a fake clock. Reading asks for the currency, and an import runs until it is cancelled.

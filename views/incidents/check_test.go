@@ -8,11 +8,11 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/querytest"
 	"weir/topology/event"
 	"weir/topology/metric"
 	"weir/views/normal"
 	"weir/views/query"
-	"weir/views/query/querytest"
 )
 
 var noon = time.Date(2026, 3, 12, 12, 0, 0, 0, time.UTC)

@@ -8,10 +8,10 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"weir/internal/dev/testkit/incidentstest"
+	"weir/internal/dev/testkit/tier"
 	"weir/topology"
-	"weir/topology/testkit/tier"
 	"weir/views/incidents"
-	"weir/views/incidents/incidentstest"
 )
 
 // The new installation's publisher is already running, so it must also notice what was copied.

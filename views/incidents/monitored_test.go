@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/querytest"
 	"weir/views/normal"
 	"weir/views/query"
-	"weir/views/query/querytest"
 )
 
 // watch gives the shop one monitor, whose reading the caller sets through the returned pointer.

@@ -9,11 +9,11 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"weir/internal/support/tasks"
 	"weir/topology/alert"
 	"weir/topology/client"
 	"weir/topology/retry"
 	"weir/views/election"
-	"weir/views/internal/tasks"
 )
 
 const (

@@ -20,12 +20,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"weir/internal/dev/testkit/incidentstest"
+	"weir/internal/dev/testkit/tier"
 	"weir/topology"
 	"weir/topology/broker"
 	"weir/topology/client"
-	"weir/topology/testkit/tier"
 	"weir/views/incidents"
-	"weir/views/incidents/incidentstest"
 )
 
 // TestMain lets the test binary act as a view server's process, which a test can then kill.

@@ -12,10 +12,10 @@ import (
 	"sync/atomic"
 	"time"
 
+	"weir/internal/support/tasks"
 	"weir/topology/client"
 	"weir/topology/compacted"
 	"weir/topology/retry"
-	"weir/views/internal/tasks"
 	"weir/views/normal"
 	"weir/views/query"
 )

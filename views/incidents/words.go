@@ -11,9 +11,9 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"weir/internal/figures/declines"
 	"weir/topology/metric"
 	"weir/topology/spelling"
-	"weir/views/internal/declines"
 	"weir/views/normal"
 )
 

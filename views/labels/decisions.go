@@ -7,14 +7,14 @@ import (
 	"sync"
 	"time"
 
+	"weir/internal/figures/derived"
+	"weir/internal/fraud/marks"
 	"weir/topology/alert"
 	"weir/topology/event"
 	"weir/topology/outcome"
 	"weir/topology/retry"
 	"weir/topology/rule"
 	"weir/topology/table"
-	"weir/views/internal/derived"
-	"weir/views/internal/marks"
 )
 
 // Alerts is the view of the alerts table.

@@ -5,12 +5,12 @@ import (
 	"maps"
 	"slices"
 
+	"weir/internal/fraud/marks"
 	"weir/topology/event"
 	"weir/topology/lists"
 	"weir/topology/outcome"
 	"weir/topology/retry"
 	"weir/topology/table"
-	"weir/views/internal/marks"
 )
 
 // Follow makes the service label the orders that decisions have marked in the lists. Call it before Run.

@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"testing"
 
+	"weir/internal/fraud/marks"
 	"weir/topology/alert"
 	"weir/topology/event"
 	"weir/topology/lists"
-	"weir/views/internal/marks"
 )
 
 // mark stores a decision of one day, which was undone on another unless that is 0.

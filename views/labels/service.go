@@ -7,12 +7,12 @@ import (
 	"sync"
 	"time"
 
+	"weir/internal/figures/derived"
 	"weir/topology/cores"
 	"weir/topology/event"
 	"weir/topology/lists"
 	"weir/topology/outcome"
 	"weir/topology/table"
-	"weir/views/internal/derived"
 	"weir/views/panics"
 )
 

@@ -7,8 +7,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"weir/internal/dev/testkit/tier"
 	"weir/topology/table"
-	"weir/topology/testkit/tier"
 )
 
 // slowOrders is a table whose passes take 30 s, and then end with err.

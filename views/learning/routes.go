@@ -9,12 +9,12 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"weir/internal/figures/definitions"
 	"weir/topology/access"
 	"weir/topology/rulebook"
 	"weir/views/authoring"
 	"weir/views/books"
 	"weir/views/dataset"
-	"weir/views/internal/definitions"
 	"weir/views/jobs"
 	"weir/views/route"
 	"weir/views/suggest"

@@ -6,10 +6,10 @@ import (
 	"log/slog"
 	"time"
 
+	"weir/internal/figures/derived"
 	"weir/topology/rule"
 	"weir/topology/rulebook"
 	"weir/views/dataset"
-	"weir/views/internal/derived"
 	"weir/views/jobs"
 	"weir/views/panics"
 	"weir/views/query"

@@ -11,6 +11,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"weir/internal/support/tasks"
 	"weir/topology/client"
 	"weir/topology/compacted"
 	"weir/topology/outcome"
@@ -18,7 +19,6 @@ import (
 	"weir/topology/rule"
 	"weir/topology/table"
 	"weir/views/election"
-	"weir/views/internal/tasks"
 	"weir/views/jobs"
 	"weir/views/suggest"
 )

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/tier"
 	"weir/processors/orders"
 	"weir/topology/broker"
 	"weir/topology/client"
@@ -16,7 +17,6 @@ import (
 	"weir/topology/retry"
 	"weir/topology/rulebook"
 	"weir/topology/table"
-	"weir/topology/testkit/tier"
 	"weir/views/dataset"
 	"weir/views/election"
 	"weir/views/jobs"

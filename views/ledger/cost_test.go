@@ -13,13 +13,13 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/tier"
+	"weir/internal/figures/derived"
+	"weir/internal/figures/derived/derivedtest"
 	"weir/topology/rule"
 	"weir/topology/sim/shop"
 	"weir/topology/table"
-	"weir/topology/testkit/tier"
 	"weir/views/coverage"
-	"weir/views/internal/derived"
-	"weir/views/internal/derived/derivedtest"
 	"weir/views/query"
 )
 

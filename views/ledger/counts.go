@@ -6,10 +6,10 @@ import (
 	"slices"
 	"sync"
 
+	"weir/internal/figures/derived"
+	"weir/internal/figures/facts"
+	"weir/internal/figures/facts/stored"
 	"weir/topology/event"
-	"weir/views/internal/derived"
-	"weir/views/internal/facts"
-	"weir/views/internal/facts/stored"
 )
 
 // class is how an order is counted.

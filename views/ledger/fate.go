@@ -5,11 +5,11 @@ import (
 	"slices"
 	"time"
 
+	"weir/internal/figures/facts"
 	"weir/topology/assessment"
 	"weir/topology/event"
 	"weir/topology/outcome"
 	"weir/topology/table"
-	"weir/views/internal/facts"
 	"weir/views/links"
 )
 

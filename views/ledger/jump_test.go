@@ -12,11 +12,11 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"weir/internal/dev/testkit/querytest"
 	"weir/topology/event"
 	"weir/topology/rulebook"
 	"weir/topology/table"
 	"weir/views/query"
-	"weir/views/query/querytest"
 	"weir/views/search"
 )
 

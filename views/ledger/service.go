@@ -8,13 +8,13 @@ import (
 	"sync"
 	"time"
 
+	"weir/internal/figures/derived"
+	"weir/internal/support/tasks"
 	"weir/topology/assessment"
 	"weir/topology/event"
 	"weir/topology/rule"
 	"weir/topology/rulebook"
 	"weir/topology/table"
-	"weir/views/internal/derived"
-	"weir/views/internal/tasks"
 	"weir/views/query"
 )
 

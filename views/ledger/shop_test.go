@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/ruletest"
 	"weir/processors/orders"
 	"weir/topology"
 	"weir/topology/assessment"
@@ -18,7 +19,6 @@ import (
 	"weir/topology/rulebook"
 	"weir/topology/sim"
 	"weir/topology/table"
-	"weir/topology/testkit/ruletest"
 	"weir/views/query"
 	"weir/views/simulation"
 )

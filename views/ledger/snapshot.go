@@ -9,6 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"weir/internal/figures/derived"
+	"weir/internal/figures/facts/stored"
 	"weir/processors/alerts"
 	"weir/topology/assessment"
 	"weir/topology/event"
@@ -16,8 +18,6 @@ import (
 	"weir/topology/rule"
 	"weir/topology/table"
 	"weir/views/accuracy"
-	"weir/views/internal/derived"
-	"weir/views/internal/facts/stored"
 	"weir/views/links"
 	"weir/views/query"
 )

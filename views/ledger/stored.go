@@ -8,15 +8,15 @@ import (
 	"slices"
 	"time"
 
+	"weir/internal/figures/derived"
+	"weir/internal/figures/facts"
+	"weir/internal/figures/facts/stored"
 	"weir/topology/assessment"
 	"weir/topology/event"
 	"weir/topology/outcome"
 	"weir/topology/rule"
 	"weir/topology/table"
 	"weir/views/accuracy"
-	"weir/views/internal/derived"
-	"weir/views/internal/facts"
-	"weir/views/internal/facts/stored"
 	"weir/views/links"
 	"weir/views/query"
 )

@@ -8,9 +8,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"weir/internal/figures/derived"
+	"weir/internal/figures/derived/derivedtest"
 	"weir/topology/table"
-	"weir/views/internal/derived"
-	"weir/views/internal/derived/derivedtest"
 )
 
 // mirror copies the shop's tables to a server with facts.

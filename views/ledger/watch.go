@@ -10,6 +10,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"weir/internal/figures/derived"
 	"weir/topology/alert"
 	"weir/topology/event"
 	"weir/topology/retry"
@@ -17,7 +18,6 @@ import (
 	"weir/topology/rulebook"
 	"weir/topology/table"
 	"weir/topology/window"
-	"weir/views/internal/derived"
 	"weir/views/links"
 	"weir/views/query"
 	"weir/views/search"

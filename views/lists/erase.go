@@ -6,11 +6,11 @@ import (
 	"slices"
 	"strings"
 
+	"weir/internal/fraud/marks"
 	"weir/topology/erasure"
 	"weir/topology/event"
 	"weir/topology/lists"
 	"weir/topology/rule"
-	"weir/views/internal/marks"
 )
 
 // Erased is the result of Erase.

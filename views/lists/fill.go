@@ -8,13 +8,13 @@ import (
 	"strings"
 	"time"
 
+	"weir/internal/figures/derived"
 	"weir/topology/alert"
 	"weir/topology/event"
 	"weir/topology/lists"
 	"weir/topology/retry"
 	"weir/topology/rule"
 	"weir/topology/table"
-	"weir/views/internal/derived"
 )
 
 // Alerts is the view of the alerts table.

@@ -13,12 +13,12 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kfake"
 
+	"weir/internal/dev/testkit/ruletest"
 	"weir/topology/alert"
 	"weir/topology/client"
 	"weir/topology/erasure"
 	"weir/topology/lists"
 	"weir/topology/table"
-	"weir/topology/testkit/ruletest"
 )
 
 const (

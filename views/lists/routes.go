@@ -13,6 +13,8 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"weir/internal/figures/definitions"
+	"weir/internal/support/bodies"
 	"weir/topology/access"
 	"weir/topology/assessment"
 	"weir/topology/event"
@@ -20,8 +22,6 @@ import (
 	"weir/topology/lists"
 	"weir/topology/rule"
 	"weir/topology/window"
-	"weir/views/internal/bodies"
-	"weir/views/internal/definitions"
 	"weir/views/links"
 	"weir/views/personal"
 	"weir/views/route"

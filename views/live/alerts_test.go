@@ -11,13 +11,13 @@ import (
 	"slices"
 	"testing"
 
+	"weir/internal/dev/testkit/querytest"
+	"weir/internal/dev/testkit/tier"
 	"weir/topology/alert"
 	"weir/topology/event"
 	"weir/topology/table"
-	"weir/topology/testkit/tier"
 	"weir/views/live"
 	"weir/views/query"
-	"weir/views/query/querytest"
 	"weir/views/search"
 )
 

@@ -11,8 +11,8 @@ import (
 
 	"github.com/gorilla/websocket"
 
+	"weir/internal/dev/testkit/querytest"
 	"weir/views/live"
-	"weir/views/query/querytest"
 )
 
 // BenchmarkPush is the time from a stored row to the frame in a client's hands, over a quiet subscription: its floor is the 5 ms

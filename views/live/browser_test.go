@@ -10,7 +10,7 @@ import (
 	"slices"
 	"testing"
 
-	"weir/topology/testkit/tier"
+	"weir/internal/dev/testkit/tier"
 )
 
 // browserClient is the client for browsers, which lives with the dashboard.

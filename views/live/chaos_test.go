@@ -18,8 +18,8 @@ import (
 
 	"github.com/gorilla/websocket"
 
+	"weir/internal/dev/testkit/querytest"
 	"weir/views/live"
-	"weir/views/query/querytest"
 )
 
 // yard is a server that restarts behind a network that loses, doubles, reorders and cuts, with an oracle that knows the query API's

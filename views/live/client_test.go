@@ -11,7 +11,7 @@ import (
 
 	"github.com/gorilla/websocket"
 
-	"weir/topology/testkit/tier"
+	"weir/internal/dev/testkit/tier"
 	"weir/views/live"
 )
 

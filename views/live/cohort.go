@@ -11,9 +11,9 @@ import (
 	"sync"
 	"time"
 
+	"weir/internal/support/tasks"
 	"weir/topology/retry"
 	"weir/topology/tracing"
-	"weir/views/internal/tasks"
 	"weir/views/route"
 )
 

@@ -20,14 +20,14 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"weir/internal/dev/testkit/livetest"
+	"weir/internal/dev/testkit/querytest"
+	"weir/internal/dev/testkit/tier"
+	"weir/internal/figures/questions"
+	"weir/internal/support/tasks"
 	"weir/topology/access"
-	"weir/topology/testkit/tier"
-	"weir/views/internal/questions"
-	"weir/views/internal/tasks"
 	"weir/views/live"
-	"weir/views/live/livetest"
 	"weir/views/query"
-	"weir/views/query/querytest"
 	"weir/views/route"
 )
 

@@ -8,10 +8,10 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/querytest"
 	"weir/topology/table"
 	"weir/views/live"
 	"weir/views/query"
-	"weir/views/query/querytest"
 )
 
 // A Refresh that fails shows nothing: what it had read already is told by the next one.

@@ -13,10 +13,10 @@ import (
 	"github.com/gorilla/websocket"
 	"github.com/prometheus/client_golang/prometheus"
 
+	"weir/internal/support/tasks"
 	"weir/topology/access"
 	"weir/topology/cores"
 	"weir/topology/tracing"
-	"weir/views/internal/tasks"
 	"weir/views/query"
 	"weir/views/route"
 )

@@ -17,11 +17,11 @@ import (
 	"github.com/gorilla/websocket"
 	"go.uber.org/goleak"
 
+	"weir/internal/dev/testkit/querytest"
+	"weir/internal/dev/testkit/tier"
 	"weir/topology/table"
-	"weir/topology/testkit/tier"
 	"weir/views/live"
 	"weir/views/query"
-	"weir/views/query/querytest"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

@@ -5,8 +5,8 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"weir/internal/support/tasks"
 	"weir/topology/tracing"
-	"weir/views/internal/tasks"
 )
 
 // pendingBound is how many distinct (table row group) keys may wait between two turns of the hub. Beyond it single changes are

@@ -6,8 +6,8 @@ import (
 	"net/http"
 	"time"
 
+	"weir/internal/support/tasks"
 	"weir/topology/retry"
-	"weir/views/internal/tasks"
 	"weir/views/panics"
 	"weir/views/route"
 )

@@ -15,9 +15,9 @@ import (
 	"github.com/gorilla/websocket"
 	"github.com/santhosh-tekuri/jsonschema/v6"
 
-	"weir/topology/testkit/tier"
+	"weir/internal/dev/testkit/querytest"
+	"weir/internal/dev/testkit/tier"
 	"weir/views/live"
-	"weir/views/query/querytest"
 )
 
 // stream is a client of server-sent events. Its frames go to a client of the protocol, and are held to the document.

@@ -12,10 +12,10 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"weir/topology/testkit/tier"
+	"weir/internal/dev/testkit/querytest"
+	"weir/internal/dev/testkit/tier"
 	"weir/topology/tracing"
 	"weir/views/live"
-	"weir/views/query/querytest"
 )
 
 // A trace ends with the frame that contains its change, even if another change caused the hub to read the row first.

@@ -19,9 +19,9 @@ import (
 
 	"github.com/gorilla/websocket"
 
-	"weir/topology/testkit/tier"
+	"weir/internal/dev/testkit/querytest"
+	"weir/internal/dev/testkit/tier"
 	"weir/views/live"
-	"weir/views/query/querytest"
 )
 
 var rewrite = flag.Bool("rewrite", false, "record testdata/transcripts anew")

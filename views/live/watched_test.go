@@ -6,8 +6,8 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"weir/internal/dev/testkit/querytest"
 	"weir/views/live"
-	"weir/views/query/querytest"
 )
 
 // A connection alone isn't watching anything, nor is a cohort that lingers after its last subscriber.

@@ -7,15 +7,15 @@ import (
 	"strings"
 	"time"
 
+	"weir/internal/figures/facts"
+	"weir/internal/figures/facts/figures"
+	"weir/internal/figures/facts/scan"
 	"weir/topology/event"
 	"weir/topology/metric"
 	"weir/topology/monitor"
 	"weir/topology/rulebook"
 	"weir/topology/window"
 	"weir/views/incidents"
-	"weir/views/internal/facts"
-	"weir/views/internal/facts/figures"
-	"weir/views/internal/facts/scan"
 	"weir/views/query"
 )
 

@@ -14,13 +14,13 @@ import (
 	"testing/synctest"
 	"time"
 
+	"weir/internal/dev/testkit/tier"
+	"weir/internal/figures/facts"
+	"weir/internal/figures/facts/factstest"
+	"weir/internal/figures/facts/figures"
+	"weir/internal/figures/facts/figures/figurestest"
 	"weir/topology/rulebook"
-	"weir/topology/testkit/tier"
 	"weir/views/incidents"
-	"weir/views/internal/facts"
-	"weir/views/internal/facts/factstest"
-	"weir/views/internal/facts/figures"
-	"weir/views/internal/facts/figures/figurestest"
 	"weir/views/monitors"
 	"weir/views/query"
 )

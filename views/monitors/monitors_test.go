@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/querytest"
 	"weir/topology/event"
 	"weir/topology/monitor"
 	"weir/topology/rulebook"
@@ -13,7 +14,6 @@ import (
 	"weir/views/monitors"
 	"weir/views/normal"
 	"weir/views/query"
-	"weir/views/query/querytest"
 )
 
 var noon = time.Date(2026, 3, 11, 12, 0, 0, 0, time.UTC)

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
+	"weir/internal/figures/facts/figures"
 	"weir/topology/metric"
 	"weir/topology/monitor"
-	"weir/views/internal/facts/figures"
 	"weir/views/query"
 )
 

@@ -5,10 +5,10 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/querytest"
 	"weir/topology/metric"
 	"weir/views/normal"
 	"weir/views/query"
-	"weir/views/query/querytest"
 )
 
 const funnelMetrics = `

@@ -7,10 +7,10 @@ import (
 	"sort"
 	"time"
 
+	"weir/internal/figures/facts/figures"
 	"weir/topology/metric"
 	"weir/topology/monitor"
 	"weir/topology/window"
-	"weir/views/internal/facts/figures"
 	"weir/views/query"
 )
 

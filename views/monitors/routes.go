@@ -8,12 +8,12 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"weir/internal/figures/definitions"
+	"weir/internal/figures/facts/figures"
 	"weir/topology/access"
 	"weir/topology/monitor"
 	"weir/topology/rulebook"
 	"weir/views/incidents"
-	"weir/views/internal/definitions"
-	"weir/views/internal/facts/figures"
 	"weir/views/normal"
 	"weir/views/query"
 	"weir/views/route"

@@ -3,10 +3,10 @@ package monitors
 import (
 	"testing"
 
+	"weir/internal/dev/testkit/querytest"
+	"weir/internal/figures/definitions"
 	"weir/topology/rulebook"
 	"weir/views/incidents"
-	"weir/views/internal/definitions"
-	"weir/views/query/querytest"
 	"weir/views/route"
 )
 

@@ -8,11 +8,11 @@ import (
 	"sync"
 	"time"
 
+	"weir/internal/support/tasks"
 	"weir/topology/monitor"
 	"weir/topology/retry"
 	"weir/topology/rulebook"
 	"weir/views/incidents"
-	"weir/views/internal/tasks"
 	"weir/views/query"
 )
 

@@ -11,9 +11,9 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"weir/internal/figures/facts/figures"
 	"weir/topology/metric"
 	"weir/topology/window"
-	"weir/views/internal/facts/figures"
 	"weir/views/query"
 )
 

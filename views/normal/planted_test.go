@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"weir/topology/testkit/exact"
-	"weir/topology/testkit/tier"
+	"weir/internal/dev/testkit/exact"
+	"weir/internal/dev/testkit/tier"
 	"weir/views/normal"
 )
 

@@ -12,12 +12,12 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
+	"weir/internal/dev/testkit/exact"
+	"weir/internal/dev/testkit/sampletest"
+	"weir/internal/dev/testkit/tier"
 	"weir/topology/event"
-	"weir/topology/event/sampletest"
 	"weir/topology/metric"
 	"weir/topology/table"
-	"weir/topology/testkit/exact"
-	"weir/topology/testkit/tier"
 )
 
 // readFacts returns what a file of canonical events counts, oldest first. All its currencies have two decimal places.

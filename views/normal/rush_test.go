@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/tier"
 	"weir/topology/event"
 	"weir/topology/table"
-	"weir/topology/testkit/tier"
 	"weir/views/normal"
 )
 

@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/tier"
 	"weir/topology/event"
 	"weir/topology/table"
-	"weir/topology/testkit/tier"
 	"weir/views/normal"
 )
 

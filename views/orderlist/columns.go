@@ -5,12 +5,12 @@ import (
 	"strconv"
 	"strings"
 
+	"weir/internal/figures/facts"
+	"weir/internal/figures/facts/firstpage"
 	"weir/processors/orders"
 	"weir/topology/event"
 	"weir/topology/metric"
 	"weir/topology/table"
-	"weir/views/internal/facts"
-	"weir/views/internal/facts/firstpage"
 	"weir/views/links"
 )
 

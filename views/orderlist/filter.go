@@ -8,13 +8,13 @@ import (
 	"slices"
 	"strings"
 
+	"weir/internal/figures/facts"
 	"weir/processors/orders"
 	"weir/topology/event"
 	"weir/topology/metric"
 	"weir/topology/outcome"
 	"weir/topology/spelling"
 	"weir/topology/table"
-	"weir/views/internal/facts"
 	"weir/views/links"
 	"weir/views/query"
 )

@@ -5,8 +5,8 @@ import (
 	"context"
 	"sync"
 
+	"weir/internal/figures/facts"
 	"weir/topology/table"
-	"weir/views/internal/facts"
 	"weir/views/links"
 )
 

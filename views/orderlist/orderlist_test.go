@@ -7,11 +7,11 @@ import (
 	"strings"
 	"testing"
 
+	"weir/internal/dev/testkit/eventtest"
 	"weir/processors/orders"
 	"weir/topology/event"
 	"weir/topology/metric"
 	"weir/topology/table"
-	"weir/topology/testkit/eventtest"
 )
 
 const start, minute = 1_767_268_800_000, 60_000

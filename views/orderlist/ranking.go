@@ -6,9 +6,9 @@ import (
 	"strings"
 	"time"
 
+	"weir/internal/figures/facts"
 	"weir/topology/event"
 	"weir/topology/window"
-	"weir/views/internal/facts"
 	"weir/views/query"
 )
 

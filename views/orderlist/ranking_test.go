@@ -5,10 +5,10 @@ import (
 	"math"
 	"testing"
 
+	"weir/internal/figures/facts"
+	"weir/internal/figures/facts/store"
 	"weir/topology/event"
 	"weir/topology/table"
-	"weir/views/internal/facts"
-	"weir/views/internal/facts/store"
 	"weir/views/query"
 )
 

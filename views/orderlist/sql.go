@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
+	"weir/internal/figures/facts"
 	"weir/topology/event"
-	"weir/views/internal/facts"
 )
 
 // database is a source that runs ClickHouse's SQL: see scan.Database.

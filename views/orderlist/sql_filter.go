@@ -8,9 +8,9 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"weir/internal/figures/facts"
 	"weir/topology/metric"
 	"weir/topology/outcome"
-	"weir/views/internal/facts"
 )
 
 func allOf(conditions ...string) string {

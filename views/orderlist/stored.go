@@ -8,10 +8,10 @@ import (
 	"slices"
 	"strconv"
 
+	"weir/internal/figures/facts"
+	"weir/internal/figures/facts/firstpage"
 	"weir/topology/metric"
 	"weir/topology/table"
-	"weir/views/internal/facts"
-	"weir/views/internal/facts/firstpage"
 )
 
 // List does what Index.List does, by scanning a table of orders that has the columns.

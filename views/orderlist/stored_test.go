@@ -7,13 +7,13 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/eventtest"
+	"weir/internal/figures/facts"
+	"weir/internal/figures/facts/store"
 	"weir/topology/event"
 	"weir/topology/metric"
 	"weir/topology/outcome"
 	"weir/topology/table"
-	"weir/topology/testkit/eventtest"
-	"weir/views/internal/facts"
-	"weir/views/internal/facts/store"
 )
 
 func must(t testing.TB, err error) {

@@ -8,10 +8,10 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"weir/internal/figures/definitions"
 	"weir/topology/access"
 	"weir/topology/rulebook"
 	"weir/views/books"
-	"weir/views/internal/definitions"
 	"weir/views/route"
 )
 

@@ -13,9 +13,9 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/querytest"
 	"weir/topology/rulebook"
 	"weir/views/books"
-	"weir/views/query/querytest"
 	"weir/views/route"
 )
 

@@ -12,11 +12,11 @@ import (
 	"strings"
 	"time"
 
+	mail "weir/internal/figures/digest"
+	"weir/internal/figures/facts/figures"
+	"weir/internal/figures/questions"
 	"weir/topology/access"
 	"weir/topology/spelling"
-	mail "weir/views/internal/digest"
-	"weir/views/internal/facts/figures"
-	"weir/views/internal/questions"
 	"weir/views/route"
 )
 

@@ -12,9 +12,9 @@ import (
 	"strings"
 	"time"
 
+	mail "weir/internal/figures/digest"
+	"weir/internal/figures/facts/figures"
 	"weir/topology/metric"
-	mail "weir/views/internal/digest"
-	"weir/views/internal/facts/figures"
 	"weir/views/query"
 )
 

@@ -10,10 +10,10 @@ import (
 	"golang.org/x/text/language"
 	"golang.org/x/text/language/display"
 
+	"weir/internal/figures/declines"
+	"weir/internal/figures/facts/figures"
 	"weir/topology/metric"
 	"weir/topology/spelling"
-	"weir/views/internal/declines"
-	"weir/views/internal/facts/figures"
 	"weir/views/query"
 )
 

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"strings"
 
+	"weir/internal/figures/definitions"
 	"weir/topology/rule"
 	"weir/topology/rulebook"
-	"weir/views/internal/definitions"
 	"weir/views/route"
 )
 

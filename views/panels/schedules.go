@@ -10,11 +10,11 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"weir/internal/figures/definitions"
+	mail "weir/internal/figures/digest"
+	"weir/internal/figures/facts/figures"
 	"weir/topology/access"
 	"weir/topology/rulebook"
-	"weir/views/internal/definitions"
-	mail "weir/views/internal/digest"
-	"weir/views/internal/facts/figures"
 	"weir/views/route"
 )
 

@@ -12,10 +12,10 @@ import (
 	"slices"
 	"strings"
 
+	"weir/internal/figures/facts"
+	"weir/internal/figures/facts/figures"
 	"weir/topology/metric"
 	"weir/topology/rulebook"
-	"weir/views/internal/facts"
-	"weir/views/internal/facts/figures"
 	"weir/views/personal"
 )
 

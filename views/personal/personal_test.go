@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"weir/internal/dev/testkit/eventtest"
 	"weir/topology/event"
-	"weir/topology/testkit/eventtest"
 	"weir/views/personal"
 )
 

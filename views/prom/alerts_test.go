@@ -6,9 +6,9 @@ import (
 	"time"
 	"unique"
 
+	"weir/internal/dev/testkit/querytest"
 	"weir/topology/event"
 	"weir/views/query"
-	"weir/views/query/querytest"
 	"weir/views/search"
 )
 

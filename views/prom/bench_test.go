@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"weir/views/query/querytest"
+	"weir/internal/dev/testkit/querytest"
 )
 
 // BenchmarkRange is a chart of a day in minutes with twenty series: 28,800 rows.

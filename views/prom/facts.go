@@ -13,12 +13,12 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"weir/internal/figures/facts"
+	"weir/internal/figures/facts/figures"
 	"weir/topology/event"
 	"weir/topology/metric"
 	"weir/topology/table"
 	"weir/topology/window"
-	"weir/views/internal/facts"
-	"weir/views/internal/facts/figures"
 	"weir/views/query"
 )
 

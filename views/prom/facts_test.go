@@ -12,12 +12,12 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/querytest"
+	"weir/internal/figures/facts/factstest"
+	"weir/internal/figures/facts/figures"
+	"weir/internal/figures/facts/figures/figurestest"
 	"weir/topology/metric"
-	"weir/views/internal/facts/factstest"
-	"weir/views/internal/facts/figures"
-	"weir/views/internal/facts/figures/figurestest"
 	"weir/views/query"
-	"weir/views/query/querytest"
 )
 
 func serveFigures(table query.Metrics) (http.Handler, *figurestest.Shop) {

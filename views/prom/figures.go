@@ -8,11 +8,11 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/prometheus/prometheus/promql/parser"
 
+	"weir/internal/figures/facts"
+	"weir/internal/figures/facts/figures"
+	factscan "weir/internal/figures/facts/scan"
 	"weir/topology/metric"
 	"weir/topology/window"
-	"weir/views/internal/facts"
-	"weir/views/internal/facts/figures"
-	factscan "weir/views/internal/facts/scan"
 )
 
 // labelGroups is a hidden matcher that tells a selector which labels the aggregation around it groups by.

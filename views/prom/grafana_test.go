@@ -13,7 +13,7 @@ import (
 
 	"github.com/cockroachdb/datadriven"
 
-	"weir/views/query/querytest"
+	"weir/internal/dev/testkit/querytest"
 )
 
 // fewOrders is a shop whose rows fit on a page: ten minutes of orders, payments and parcels.

@@ -15,8 +15,8 @@ import (
 	"github.com/prometheus/prometheus/promql/parser"
 	"github.com/prometheus/prometheus/util/annotations"
 
+	"weir/internal/figures/facts/figures"
 	"weir/topology/event"
-	"weir/views/internal/facts/figures"
 	"weir/views/personal"
 	"weir/views/query"
 )

@@ -7,10 +7,10 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/querytest"
 	"weir/topology/metric"
 	"weir/views/personal"
 	"weir/views/query"
-	"weir/views/query/querytest"
 )
 
 const ofCustomers = `

@@ -14,9 +14,9 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/querytest"
 	"weir/topology/metric"
 	"weir/views/query"
-	"weir/views/query/querytest"
 )
 
 // noon is the watermark of most tests: a day of orders lies before it, and an hour after.

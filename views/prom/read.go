@@ -7,11 +7,11 @@ import (
 	"strings"
 	"time"
 
+	"weir/internal/figures/facts/figures"
 	"weir/topology/event"
 	"weir/topology/metric"
 	"weir/topology/table"
 	"weir/topology/window"
-	"weir/views/internal/facts/figures"
 	"weir/views/personal"
 	"weir/views/query"
 )

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/querytest"
 	"weir/views/query"
-	"weir/views/query/querytest"
 )
 
 func TestWindowsAddUpExactly(t *testing.T) {

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/querytest"
 	"weir/views/query"
-	"weir/views/query/querytest"
 )
 
 // Days, weeks, months and years of a zone are what a calendar of that zone says of every single event, over both changes of its clocks.

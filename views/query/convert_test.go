@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/querytest"
 	"weir/topology/event"
 	"weir/views/query"
-	"weir/views/query/querytest"
 )
 
 // ratesOf returns a lookup of rates written as "USD 2026-01-01": "1.25".

@@ -9,11 +9,11 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/querytest"
 	"weir/topology/event"
 	"weir/topology/metric"
 	"weir/topology/table"
 	"weir/views/query"
-	"weir/views/query/querytest"
 )
 
 type order struct {

@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/querytest"
 	"weir/topology/event"
 	"weir/views/query"
-	"weir/views/query/querytest"
 )
 
 func TestRelativeTimesAreCutInTheTimeZone(t *testing.T) {

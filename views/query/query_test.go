@@ -10,10 +10,10 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/querytest"
 	"weir/topology/metric"
 	"weir/topology/table"
 	"weir/views/query"
-	"weir/views/query/querytest"
 )
 
 var noon = time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)

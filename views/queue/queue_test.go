@@ -16,15 +16,15 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"weir/internal/dev/testkit/queuetest"
+	"weir/internal/dev/testkit/tier"
 	"weir/topology/alert"
 	"weir/topology/event"
 	"weir/topology/lists"
 	"weir/topology/rulebook"
 	"weir/topology/table"
-	"weir/topology/testkit/tier"
 	"weir/views/query"
 	"weir/views/queue"
-	"weir/views/queue/queuetest"
 )
 
 var noon = time.Date(2026, 3, 12, 12, 0, 0, 0, time.UTC)

@@ -9,12 +9,12 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"weir/internal/fraud/alerts"
+	"weir/internal/support/bodies"
 	"weir/topology/access"
 	"weir/topology/alert"
 	"weir/topology/table"
 	"weir/views/cases"
-	"weir/views/internal/alerts"
-	"weir/views/internal/bodies"
 	"weir/views/personal"
 	"weir/views/query"
 	"weir/views/route"

@@ -7,11 +7,11 @@ import (
 	"strings"
 	"time"
 
+	"weir/internal/support/bodies"
 	"weir/topology/alert"
 	"weir/topology/event"
 	"weir/topology/outcome"
 	"weir/views/cases"
-	"weir/views/internal/bodies"
 	"weir/views/route"
 )
 

@@ -3,9 +3,9 @@ package queue
 import (
 	"time"
 
+	"weir/internal/fraud/alerts"
+	"weir/internal/support/bodies"
 	"weir/topology/outcome"
-	"weir/views/internal/alerts"
-	"weir/views/internal/bodies"
 	"weir/views/query"
 )
 

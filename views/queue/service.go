@@ -11,9 +11,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"weir/internal/figures/derived"
 	"weir/topology/lists"
 	"weir/topology/rulebook"
-	"weir/views/internal/derived"
 	"weir/views/panics"
 	"weir/views/query"
 )

@@ -13,9 +13,9 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
+	"weir/internal/support/jsonsize"
 	"weir/topology/access"
 	"weir/topology/table"
-	"weir/views/internal/jsonsize"
 	"weir/views/query"
 	"weir/views/signin"
 )

@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/eventtest"
 	"weir/topology/event"
 	"weir/topology/table"
-	"weir/topology/testkit/eventtest"
 )
 
 func TestAlertsAreFoundByCustomFieldsThatTheirRuleCompares(t *testing.T) {

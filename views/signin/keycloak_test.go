@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/kafkatest"
 	"weir/topology/access"
-	"weir/topology/testkit/kafkatest"
 	"weir/views/signin"
 )
 

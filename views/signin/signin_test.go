@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/signintest"
 	"weir/topology/access"
 	"weir/views/signin"
-	"weir/views/signin/signintest"
 )
 
 // testServer serves only sign-in. Its page / returns the current user in the Who header.

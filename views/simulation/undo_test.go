@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/ruletest"
 	"weir/processors/entities"
 	"weir/processors/orders"
 	"weir/topology"
@@ -17,7 +18,6 @@ import (
 	"weir/topology/rule"
 	"weir/topology/sim"
 	"weir/topology/table"
-	"weir/topology/testkit/ruletest"
 )
 
 const undoMetrics = `

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"time"
 
+	"weir/internal/figures/facts"
 	"weir/topology/event"
 	"weir/topology/table"
-	"weir/views/internal/facts"
 )
 
 // builtIn is made before any custom field is declared. Those go into one JSON column, so that all files of a table

@@ -9,11 +9,11 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"weir/internal/dev/testkit/sinktest"
 	"weir/topology"
 	"weir/topology/metric"
 	"weir/topology/table"
 	"weir/views/sink"
-	"weir/views/sink/sinktest"
 )
 
 // If the topic is compacted during a scan, some records disappear and newer ones replace them. Each row must still be

@@ -9,8 +9,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"weir/internal/dev/testkit/tier"
 	"weir/topology"
-	"weir/topology/testkit/tier"
 	"weir/views/flow"
 )
 

@@ -8,9 +8,9 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"weir/internal/operate/faults"
 	"weir/topology"
 	"weir/topology/client"
-	"weir/views/internal/faults"
 	"weir/views/route"
 )
 

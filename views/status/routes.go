@@ -12,12 +12,12 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"weir/internal/figures/definitions"
+	"weir/internal/fraud/alerts"
+	"weir/internal/fraud/entities"
+	"weir/internal/operate/faults"
 	"weir/topology"
 	"weir/topology/access"
-	"weir/views/internal/alerts"
-	"weir/views/internal/definitions"
-	"weir/views/internal/entities"
-	"weir/views/internal/faults"
 	"weir/views/query"
 	"weir/views/route"
 )

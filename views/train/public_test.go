@@ -9,12 +9,12 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/tier"
 	"weir/topology/event"
 	"weir/topology/event/jsonfile"
 	"weir/topology/model"
 	"weir/topology/outcome"
 	"weir/topology/sim"
-	"weir/topology/testkit/tier"
 	"weir/views/backtest"
 	"weir/views/dataset"
 )

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"time"
 
+	"weir/internal/fraud/marks"
 	"weir/topology/event"
 	"weir/topology/lists"
-	"weir/views/internal/marks"
 )
 
 const (

@@ -4,10 +4,10 @@ import (
 	"slices"
 	"strings"
 
+	"weir/internal/fraud/marks"
 	"weir/topology/lists"
 	"weir/topology/rule"
 	"weir/topology/table"
-	"weir/views/internal/marks"
 )
 
 // keepUndone limits an order's marks that were taken back. Their labels must all fit into the order's row.

@@ -7,12 +7,12 @@ import (
 	"fmt"
 	"slices"
 
+	"weir/internal/fraud/marks"
 	"weir/topology/event"
 	"weir/topology/lists"
 	"weir/topology/outcome"
 	"weir/topology/table"
 	"weir/views/cases"
-	"weir/views/internal/marks"
 	"weir/views/links"
 	liststore "weir/views/lists"
 )

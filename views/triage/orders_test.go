@@ -7,12 +7,12 @@ import (
 	"strings"
 	"testing"
 
+	"weir/internal/fraud/marks"
 	"weir/topology/alert"
 	"weir/topology/event"
 	"weir/topology/lists"
 	"weir/topology/table"
 	"weir/views/cases"
-	"weir/views/internal/marks"
 )
 
 var paid = Order{ID: "o-1", Row: new(table.Order)}

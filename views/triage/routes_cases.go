@@ -19,6 +19,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"weir/internal/fraud/alerts"
 	"weir/topology/access"
 	"weir/topology/alert"
 	"weir/topology/event"
@@ -26,7 +27,6 @@ import (
 	"weir/topology/table"
 	"weir/topology/window"
 	"weir/views/cases"
-	"weir/views/internal/alerts"
 	liststore "weir/views/lists"
 	"weir/views/personal"
 	"weir/views/queue"

@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strings"
 
+	"weir/internal/fraud/marks"
+	"weir/internal/support/bodies"
 	"weir/topology/access"
-	"weir/views/internal/bodies"
-	"weir/views/internal/marks"
 	"weir/views/route"
 )
 

@@ -3,7 +3,7 @@ package triage
 import (
 	"time"
 
-	"weir/views/internal/bodies"
+	"weir/internal/support/bodies"
 )
 
 // CaseAction is what a decision does to each of its cases.

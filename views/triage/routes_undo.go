@@ -5,10 +5,10 @@ import (
 	"net/http"
 	"time"
 
+	"weir/internal/fraud/alerts"
 	"weir/topology/access"
 	"weir/topology/alert"
 	"weir/topology/table"
-	"weir/views/internal/alerts"
 	"weir/views/route"
 )
 

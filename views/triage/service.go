@@ -9,12 +9,12 @@ import (
 	"sync"
 	"time"
 
+	"weir/internal/fraud/marks"
 	"weir/topology/alert"
 	"weir/topology/client"
 	"weir/topology/lists"
 	"weir/topology/retry"
 	"weir/topology/table"
-	"weir/views/internal/marks"
 	liststore "weir/views/lists"
 )
 

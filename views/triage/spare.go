@@ -6,10 +6,10 @@ import (
 	"maps"
 	"slices"
 
+	"weir/internal/fraud/marks"
 	"weir/topology/outcome"
 	"weir/topology/table"
 	"weir/views/cases"
-	"weir/views/internal/marks"
 )
 
 // sparesOf returns what confirming a case or one of its alerts spares, by order id. It has every order that the case

@@ -12,9 +12,9 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/tier"
 	"weir/processors/orders"
 	"weir/topology/assessment"
-	"weir/topology/testkit/tier"
 	"weir/views/cases"
 	"weir/views/decide"
 )

@@ -4,10 +4,10 @@ import (
 	"slices"
 	"strings"
 
+	"weir/internal/fraud/marks"
 	"weir/topology/alert"
 	"weir/topology/lists"
 	"weir/topology/table"
-	"weir/views/internal/marks"
 	liststore "weir/views/lists"
 )
 

@@ -7,10 +7,10 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/tier"
 	"weir/topology/assessment"
 	"weir/topology/event"
 	"weir/topology/sim"
-	"weir/topology/testkit/tier"
 )
 
 // TestHoldingEarlierOrdersRaisesRecall measures the built-in rules on labelled orders that ship after four hours.

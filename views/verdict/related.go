@@ -6,9 +6,9 @@ import (
 	"strings"
 	"time"
 
+	"weir/internal/fraud/marks"
 	"weir/topology/assessment"
 	"weir/topology/table"
-	"weir/views/internal/marks"
 	"weir/views/links"
 )
 

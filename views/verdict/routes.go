@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"weir/internal/support/bodies"
 	"weir/topology/access"
-	"weir/views/internal/bodies"
 	"weir/views/route"
 )
 

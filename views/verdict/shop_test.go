@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/ruletest"
 	"weir/processors/entities"
 	"weir/processors/orders"
 	"weir/topology"
@@ -16,7 +17,6 @@ import (
 	"weir/topology/sim"
 	"weir/topology/sim/lines"
 	"weir/topology/table"
-	"weir/topology/testkit/ruletest"
 	"weir/views/decide"
 	"weir/views/simulation"
 )

@@ -4,11 +4,11 @@ import (
 	"slices"
 	"time"
 
+	"weir/internal/fraud/marks"
 	"weir/topology/alert"
 	"weir/topology/outcome"
 	"weir/topology/table"
 	"weir/views/decide"
-	"weir/views/internal/marks"
 )
 
 // hasOldAccount reports whether an order's account was a week old, as the built-in rules about email addresses require.

@@ -3,9 +3,9 @@ package verdict
 import (
 	"slices"
 
+	"weir/internal/fraud/unjudged"
 	"weir/topology/assessment"
 	"weir/topology/event"
-	"weir/views/internal/unjudged"
 )
 
 // MarkUnjudged marks a verdict as incomplete if rules haven't judged all of its order. Asking again wouldn't help,

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"weir/views/internal/digest"
+	"weir/internal/figures/digest"
 )
 
 // eventBoards in a receiver's events lets analysts mail boards to it.

@@ -18,10 +18,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"golang.org/x/sync/errgroup"
 
+	"weir/internal/support/tasks"
 	"weir/topology"
 	"weir/topology/client"
 	"weir/views/election"
-	"weir/views/internal/tasks"
 )
 
 // errLeftOut is why the ends of a partition aren't known where the brokers named no error.

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"weir/views/internal/tasks"
+	"weir/internal/support/tasks"
 )
 
 // letter is an event that its receiver does not get, on its way to the dead letters.

@@ -11,7 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"weir/topology/testkit/tier"
+	"weir/internal/dev/testkit/tier"
 )
 
 // desk is a receiver in memory with its courier. Time stands still unless everybody waits (synctest).

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"weir/internal/figures/digest"
 	"weir/topology/spelling"
-	"weir/views/internal/digest"
 )
 
 const (

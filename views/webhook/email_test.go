@@ -19,11 +19,11 @@ import (
 	"github.com/emersion/go-sasl"
 	"github.com/emersion/go-smtp"
 
+	"weir/internal/dev/testkit/tier"
+	"weir/internal/figures/digest"
 	"weir/topology/alert"
 	"weir/topology/client"
-	"weir/topology/testkit/tier"
 	"weir/views/incidents"
-	"weir/views/internal/digest"
 )
 
 // mailServer is an SMTP server for the user "ann@shop.example". It has no mailbox "gone", and "full" is over its quota.

@@ -9,7 +9,7 @@ import (
 	"net/url"
 	"time"
 
-	"weir/views/internal/jsonsize"
+	"weir/internal/support/jsonsize"
 )
 
 // maxCallBytes limits the response that Endpoint.Call reads.

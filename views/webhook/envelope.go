@@ -7,10 +7,10 @@ import (
 	"strings"
 	"time"
 
+	"weir/internal/figures/digest"
 	"weir/topology/alert"
 	"weir/topology/spelling"
 	"weir/views/caseevents"
-	"weir/views/internal/digest"
 )
 
 const (

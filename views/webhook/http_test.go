@@ -23,10 +23,10 @@ import (
 	standardwebhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
 	"go.uber.org/goleak"
 
+	"weir/internal/dev/testkit/atonce"
 	"weir/topology"
 	"weir/topology/alert"
 	"weir/topology/event"
-	"weir/topology/testkit/atonce"
 )
 
 // Each test with a broker has its own, and mostly waits.

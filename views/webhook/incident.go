@@ -10,10 +10,10 @@ import (
 	"strings"
 	"time"
 
+	"weir/internal/figures/declines"
 	"weir/topology/metric"
 	"weir/topology/spelling"
 	"weir/views/incidents"
-	"weir/views/internal/declines"
 	"weir/views/normal"
 )
 

@@ -15,9 +15,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"weir/internal/dev/testkit/incidentstest"
 	"weir/topology"
 	"weir/views/incidents"
-	"weir/views/incidents/incidentstest"
 )
 
 func TestIncidentsOpenAndResolveAtEveryKindOfReceiver(t *testing.T) {

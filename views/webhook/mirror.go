@@ -14,11 +14,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"weir/internal/support/tasks"
 	"weir/topology"
 	"weir/topology/logic"
 	"weir/topology/retry"
 	"weir/topology/table"
-	"weir/views/internal/tasks"
 )
 
 // Intervals and limits for sending to Alertmanager.

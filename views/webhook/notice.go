@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
+	"weir/internal/figures/digest"
 	"weir/topology/alert"
 	"weir/topology/rule"
-	"weir/views/internal/digest"
 )
 
 // notice is a message for people, in plain text. Slack and email each escape it and lay it out in their own way.

@@ -16,9 +16,9 @@ import (
 	"strings"
 	"time"
 
+	"weir/internal/figures/digest"
 	"weir/topology/alert"
 	"weir/topology/client"
-	"weir/views/internal/digest"
 )
 
 // Format is how a receiver is told.

@@ -14,7 +14,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"weir/topology/testkit/tier"
+	"weir/internal/dev/testkit/tier"
 )
 
 const okMailbox, fullMailbox = "ops@shop.example", "full@shop.example"

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"weir/views/internal/heaps"
+	"weir/internal/support/heaps"
 )
 
 // Limits of one receiver.

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
+	"weir/internal/dev/testkit/sampletest"
 	"weir/topology/event"
 	"weir/topology/event/envelope"
-	"weir/topology/event/sampletest"
 )
 
 func TestFrom(t *testing.T) {

@@ -7,9 +7,9 @@ import (
 	"reflect"
 	"testing"
 
+	"weir/internal/dev/testkit/exact"
+	"weir/internal/dev/testkit/written"
 	"weir/topology/event"
-	"weir/topology/testkit/exact"
-	"weir/topology/testkit/written"
 )
 
 // TestWrittenDifferentlyExact writes random events with varied value notations, file formats and encodings. Each must

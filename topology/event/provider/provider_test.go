@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/sampletest"
 	"weir/topology/event"
-	"weir/topology/event/sampletest"
 )
 
 // summarize converts a webhook and returns one line per event. It fails the test if an event doesn't parse.

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/tier"
 	"weir/topology/event"
-	"weir/topology/testkit/tier"
 )
 
 func defaultMix(t testing.TB) Mix {

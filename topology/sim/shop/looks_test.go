@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"weir/internal/dev/testkit/tier"
 	"weir/topology/event"
-	"weir/topology/testkit/tier"
 )
 
 func TestLookalikesAreWhatTheirNamesSay(t *testing.T) {

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/tier"
 	"weir/topology/event"
-	"weir/topology/testkit/tier"
 )
 
 // TestEachPatternIsWhatItsNameSays asks of every episode, over several seeds, what makes it that fraud.

@@ -9,8 +9,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	database "weir/internal/figures/clickhouse"
 	"weir/processors/orders"
-	database "weir/views/internal/clickhouse"
 )
 
 const (

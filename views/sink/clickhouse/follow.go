@@ -10,10 +10,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	database "weir/internal/figures/clickhouse"
+	"weir/internal/support/spans"
 	"weir/topology/client"
 	"weir/topology/retry"
-	database "weir/views/internal/clickhouse"
-	"weir/views/internal/spans"
 	"weir/views/sink"
 )
 

@@ -23,11 +23,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	database "weir/internal/figures/clickhouse"
+	"weir/internal/support/tasks"
 	"weir/topology"
 	"weir/topology/client"
 	"weir/topology/retry"
-	database "weir/views/internal/clickhouse"
-	"weir/views/internal/tasks"
 	"weir/views/sink"
 )
 

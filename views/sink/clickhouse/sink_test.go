@@ -7,12 +7,12 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/clickhousetest"
+	"weir/internal/dev/testkit/sinktest"
+	database "weir/internal/figures/clickhouse"
 	"weir/processors/orders"
 	"weir/topology"
-	"weir/topology/testkit/clickhousetest"
-	database "weir/views/internal/clickhouse"
 	"weir/views/sink"
-	"weir/views/sink/sinktest"
 )
 
 func must(t *testing.T, err error) {

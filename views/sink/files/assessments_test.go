@@ -4,10 +4,10 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/sinktest"
 	"weir/topology/assessment"
 	"weir/topology/metric"
 	"weir/views/sink"
-	"weir/views/sink/sinktest"
 )
 
 func TestAssessmentsJoinARunningLake(t *testing.T) {

@@ -13,14 +13,14 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/kafkatest"
+	"weir/internal/dev/testkit/sinktest"
+	"weir/internal/dev/testkit/tier"
+	"weir/internal/figures/facts/factstest"
 	"weir/topology"
 	"weir/topology/erasure"
 	"weir/topology/metric"
-	"weir/topology/testkit/kafkatest"
-	"weir/topology/testkit/tier"
-	"weir/views/internal/facts/factstest"
 	"weir/views/sink"
-	"weir/views/sink/sinktest"
 )
 
 // smallShop writes orders to a lake.

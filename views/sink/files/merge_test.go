@@ -12,13 +12,13 @@ import (
 	"github.com/parquet-go/parquet-go"
 	"github.com/parquet-go/parquet-go/format"
 
+	"weir/internal/dev/testkit/sinktest"
 	"weir/topology"
 	"weir/topology/erasure"
 	"weir/topology/event"
 	"weir/topology/metric"
 	"weir/topology/table"
 	"weir/views/sink"
-	"weir/views/sink/sinktest"
 )
 
 var may = time.Date(2026, 5, 1, 9, 30, 0, 0, time.UTC)

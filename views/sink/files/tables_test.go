@@ -15,13 +15,13 @@ import (
 
 	"github.com/parquet-go/parquet-go"
 
+	"weir/internal/dev/testkit/sinktest"
 	"weir/topology"
 	"weir/topology/event"
 	"weir/topology/metric"
 	"weir/topology/table"
 	"weir/topology/window"
 	"weir/views/sink"
-	"weir/views/sink/sinktest"
 )
 
 // counting returns a set with one metric, which counts events of the given type.

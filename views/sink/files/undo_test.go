@@ -5,13 +5,13 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/sinktest"
 	"weir/topology"
 	"weir/topology/engine"
 	"weir/topology/event"
 	"weir/topology/metric"
 	"weir/topology/table"
 	"weir/views/sink"
-	"weir/views/sink/sinktest"
 )
 
 func TestAnUndoneImportLeavesTheFiles(t *testing.T) {

@@ -7,10 +7,10 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"weir/internal/dev/testkit/kafkatest"
+	"weir/internal/dev/testkit/sinktest"
 	"weir/topology"
 	"weir/topology/assessment"
-	"weir/topology/testkit/kafkatest"
-	"weir/views/sink/sinktest"
 )
 
 func TestAssessmentsAreComparedErasedAndExpired(t *testing.T) {

@@ -16,12 +16,12 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"weir/internal/dev/testkit/kafkatest"
+	"weir/internal/dev/testkit/sinktest"
 	"weir/topology"
 	"weir/topology/event"
 	"weir/topology/metric"
 	"weir/topology/table"
-	"weir/topology/testkit/kafkatest"
-	"weir/views/sink/sinktest"
 )
 
 func newSink(t *testing.T, x *sinktest.Tables, d Database) *Sink {

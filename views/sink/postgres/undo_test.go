@@ -4,11 +4,11 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/kafkatest"
+	"weir/internal/dev/testkit/sinktest"
 	"weir/topology"
 	"weir/topology/event"
 	"weir/topology/table"
-	"weir/topology/testkit/kafkatest"
-	"weir/views/sink/sinktest"
 )
 
 func TestUndoneOrdersAreDeleted(t *testing.T) {

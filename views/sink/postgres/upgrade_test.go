@@ -10,14 +10,14 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"weir/internal/dev/testkit/kafkatest"
+	"weir/internal/dev/testkit/sinktest"
 	"weir/topology"
 	"weir/topology/event"
 	"weir/topology/metric"
 	"weir/topology/table"
-	"weir/topology/testkit/kafkatest"
 	"weir/topology/window"
 	"weir/views/sink"
-	"weir/views/sink/sinktest"
 )
 
 // A database at schema version 1 has a single overflow row for all partitions, rows that weir has since deleted, and a

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"weir/topology/testkit/tier"
+	"weir/internal/dev/testkit/tier"
 )
 
 func TestProbeStopsJudgingOrdersThatAreUpToDate(t *testing.T) {

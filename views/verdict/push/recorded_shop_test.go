@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/ruletest"
+	"weir/internal/figures/derived"
 	"weir/processors/entities"
 	"weir/processors/orders"
 	"weir/topology"
@@ -19,9 +21,7 @@ import (
 	"weir/topology/sim"
 	"weir/topology/sim/lines"
 	"weir/topology/table"
-	"weir/topology/testkit/ruletest"
 	"weir/views/decide"
-	"weir/views/internal/derived"
 	"weir/views/simulation"
 	"weir/views/verdict"
 )

@@ -13,13 +13,13 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"weir/internal/figures/derived"
+	"weir/internal/fraud/marks"
 	"weir/topology/client"
 	"weir/topology/lists"
 	"weir/topology/retry"
 	"weir/topology/table"
 	"weir/views"
-	"weir/views/internal/derived"
-	"weir/views/internal/marks"
 	"weir/views/verdict"
 )
 

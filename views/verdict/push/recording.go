@@ -13,15 +13,15 @@ import (
 	"github.com/cespare/xxhash/v2"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"weir/internal/figures/derived"
+	"weir/internal/fraud/marks"
+	"weir/internal/fraud/unjudged"
 	"weir/processors/orders"
 	"weir/topology/assessment"
 	risk "weir/topology/outcome"
 	"weir/topology/rule"
 	"weir/topology/table"
 	"weir/views"
-	"weir/views/internal/derived"
-	"weir/views/internal/marks"
-	"weir/views/internal/unjudged"
 	"weir/views/query"
 )
 

@@ -9,15 +9,15 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"weir/internal/dev/testkit/ruletest"
+	"weir/internal/dev/testkit/tier"
+	"weir/internal/fraud/marks"
+	"weir/internal/fraud/unjudged"
 	"weir/topology/assessment"
 	"weir/topology/event"
 	"weir/topology/lists"
 	risk "weir/topology/outcome"
 	"weir/topology/rule"
-	"weir/topology/testkit/ruletest"
-	"weir/topology/testkit/tier"
-	"weir/views/internal/marks"
-	"weir/views/internal/unjudged"
 	"weir/views/verdict"
 )
 

@@ -9,13 +9,13 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"weir/internal/figures/derived"
+	"weir/internal/support/tasks"
 	"weir/topology/assessment"
 	"weir/topology/client"
 	"weir/topology/event/provider"
 	"weir/topology/table"
 	"weir/views/election"
-	"weir/views/internal/derived"
-	"weir/views/internal/tasks"
 	"weir/views/verdict"
 )
 

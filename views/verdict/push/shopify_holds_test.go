@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"weir/topology/testkit/kafkatest"
-	"weir/topology/testkit/tier"
+	"weir/internal/dev/testkit/kafkatest"
+	"weir/internal/dev/testkit/tier"
 )
 
 // holdRequest has the variables of the requests about fulfillment orders.

@@ -6,11 +6,11 @@ import (
 	"sync"
 	"time"
 
+	"weir/internal/figures/derived"
 	"weir/topology/lists"
 	"weir/topology/table"
 	"weir/views"
 	"weir/views/decide"
-	"weir/views/internal/derived"
 	"weir/views/verdict"
 )
 

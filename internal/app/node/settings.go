@@ -1,0 +1,66 @@
+package node
+
+import (
+	"context"
+	"errors"
+
+	"weir/configs"
+	"weir/internal/app/pipeline"
+	stored "weir/internal/shops/settings"
+	"weir/views/books"
+)
+
+// followSettings reads the settings from the dashboard, and keeps them current. Only a process that serves the
+// dashboard gets the key to their secrets.
+func (n *Node) followSettings(ctx context.Context) (err error) {
+	var key func() (string, error)
+	var keys pipeline.Keys
+	if n.serves {
+		var problem error // not fatal here, because a weir without sign-in and secrets needs no key
+		if keys, problem = pipeline.OpenKeys(&n.Config, n.Logger); problem != nil {
+			n.Logger.Warn("no key to stored secrets; fix that, and restart weir", "error", problem)
+		} else if keys.File != "" && !n.processes {
+			n.Logger.Info("using this server's own key; several view servers need the same access.secret_file",
+				"file", keys.File)
+		}
+		key = func() (string, error) { return keys.Secret, problem }
+	}
+	in := books.Process{Logger: n.Logger, Registry: n.shared.Registry}
+	n.shared.Settings, err = stored.Follow(ctx, n.Loaded, in, key)
+	if err == nil {
+		n.shared.Settings.UseEarlierKeys(ctx, keys.Earlier)
+		n.Providers.Stored = n.shared.Settings
+		n.parts.start("settings", n.shared.Settings.Run)
+	}
+	return err
+}
+
+// errNeedsAliases ends a run of weir up, so that the next one starts with the aliases group.
+var errNeedsAliases = errors.New("a payment provider was connected")
+
+// useAliasesIfNeeded turns the aliases group on if a provider from the dashboard needs it. That is safe in weir up,
+// where no other instance reads the sources.
+func (n *Node) useAliasesIfNeeded(context.Context) error {
+	if n.shared.Settings.RestartsForAliases = true; n.shared.Settings.NeedsAliases() {
+		n.Aliases.Use = string(configs.IntakeAlways)
+	}
+	return nil
+}
+
+// waitInUp is parts.wait for weir up. It also ends, with errNeedsAliases, once a provider is connected that needs that
+// group: it can only be added while no group runs.
+func (n *Node) waitInUp(ctx context.Context) error {
+	running, stop := context.WithCancelCause(ctx)
+	defer stop(nil)
+	go func() {
+		if n.shared.Settings.Await(running, n.shared.Settings.NeedsAliases) {
+			n.Logger.Info("starting over, so that the new provider's disputes find their orders")
+			stop(errNeedsAliases)
+		}
+	}()
+	err := n.parts.wait(running)
+	if err == nil && ctx.Err() == nil {
+		return context.Cause(running)
+	}
+	return err
+}

@@ -1,0 +1,88 @@
+package generate
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"weir/internal/app/env"
+	"weir/topology/retry"
+	"weir/topology/sim/shop"
+	shophooks "weir/topology/sim/webhooks"
+	"weir/views/route"
+)
+
+// generateWebhooks runs `weir generate --as`.
+func generateWebhooks(ctx context.Context, e *env.Env, o shop.Options, paced bool) error {
+	g, err := shophooks.New(shophooks.Options{Shop: o, As: e.Generate.As,
+		ManualCapture: e.Providers.AdyenCapture == "manual"})
+	if err != nil {
+		return err
+	}
+	send, finish, err := webhookOutput(ctx, e, g.Senders())
+	if err != nil {
+		return err
+	}
+	truth, err := newTruthFile(e, g, o)
+	if err != nil {
+		return cmp.Or(err, finish())
+	}
+	e.Logger.Info("webhook generator started", "as", e.Generate.As, "seed", o.Seed,
+		"start", o.Start.UTC().Format(time.RFC3339Nano), "rate", o.Rate, "orders", o.Orders, "life_scale", g.LifeScale())
+	sent := 0
+	for err == nil && ctx.Err() == nil {
+		w, ok := g.Next()
+		if !ok || paced && !retry.Pause(ctx, time.Until(w.Due)) {
+			break
+		}
+		err = cmp.Or(send(w), truth.write(g.Told()))
+		sent++
+	}
+	err = cmp.Or(err, finish())
+	if ctx.Err() != nil && errors.Is(err, context.Canceled) {
+		err = nil
+	}
+	if truth != nil && err == nil {
+		// The seed marks a line that describes the run, so readers of labels skip it.
+		err = cmp.Or(truth.write(g.Close()), truth.json.Encode(map[string]any{"seed": o.Seed, "books": g.Books()}))
+	}
+	err = cmp.Or(err, truth.close())
+	e.Logger.Info("webhook generator finished", "webhooks", sent)
+	if err == nil && ctx.Err() != nil && o.Orders > 0 {
+		return env.ErrInterrupted
+	}
+	return err
+}
+
+// webhookOutput opens the file or server that --output names.
+func webhookOutput(ctx context.Context, e *env.Env, senders []string) (
+	send func(shophooks.Webhook) error, finish func() error, err error,
+) {
+	to := e.Generate.Output
+	if to == "" {
+		return nil, nil, errors.New("--as needs --output: a file, - for standard output, or the URL of a weir server")
+	}
+	if !strings.HasPrefix(to, "http://") && !strings.HasPrefix(to, "https://") {
+		file, err := newFileSink(e, to)
+		if err != nil {
+			return nil, nil, err
+		}
+		return func(w shophooks.Webhook) error { return file.Send("", "", w.Body) }, file.Close, nil
+	}
+	secrets := map[string]string{}
+	for _, name := range senders {
+		all, err := route.SecretFile(e.Providers.SecretFile(name)).Secrets()
+		if err != nil {
+			return nil, nil, fmt.Errorf("providers.%s_secret_file: %w", name, err)
+		}
+		if len(all) == 0 {
+			return nil, nil, fmt.Errorf("cannot sign the webhooks; set providers.%s_secret_file as on the server", name)
+		}
+		secrets[name] = all[0]
+	}
+	poster := shophooks.NewPoster(ctx, to, secrets)
+	return poster.Post, poster.Wait, nil
+}

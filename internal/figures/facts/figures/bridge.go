@@ -1,0 +1,55 @@
+package figures
+
+import (
+	"slices"
+
+	"weir/internal/figures/facts"
+	"weir/topology/metric"
+)
+
+// BridgeLine is a line of the sum that leads from sales to the money captured.
+type BridgeLine struct {
+	Sign   string `json:"sign" enum:"+,-,="`
+	Figure string `json:"figure"`
+}
+
+// Bridge returns the lines of that sum, or none if the shop has removed or redefined one of its figures.
+func Bridge(set *metric.Set) []BridgeLine {
+	lines := []BridgeLine{{"+", Sales}, {"+", "refunds"}, {"-", "uncaptured_sales"}, {"+", "overpayments"},
+		{"+", "money_without_sale"}, {"=", "revenue"}}
+	for _, line := range lines {
+		m := set.Lookup(line.Figure)
+		on, isMetric := map[string]string{"refunds": refund, "revenue": capture}[line.Figure]
+		if isMetric != (m != nil) || isMetric && !sumsAll(m, on) {
+			return []BridgeLine{}
+		}
+	}
+	return lines
+}
+
+// sumsAll reports whether a metric adds up the amounts of all events of a type.
+func sumsAll(m *metric.Metric, on string) bool {
+	f, ok := translate(m)
+	return ok && f.Kind == metric.Sum && m.On == on && len(f.Over[0].Where) == 1
+}
+
+var (
+	overpayments     = eventSum("overpaid_amount")
+	moneyWithoutSale = slices.Concat(eventSum("amount", is("type", capture), is("sold", "false")),
+		minus(eventSum("amount", is("type", refund), is(Sales, metric.None))))
+
+	// uncapturedSales is what remains of the bridge. Each term is converted and rounded as in its own figure, so the
+	// bridge adds up in the base currency too.
+	uncapturedSales = slices.Concat(eventSum(Sales, sold), eventSum("amount", is("type", refund)), overpayments,
+		moneyWithoutSale, minus(eventSum("amount", is("type", capture))))
+)
+
+// eventSum returns the term that adds up a column over the events that have it.
+func eventSum(field string, where ...facts.Condition) []Term {
+	return term(facts.Events, facts.Sum, field, append(where, known(field))...)
+}
+
+func minus(terms []Term) []Term {
+	terms[0].IsSubtracted = true
+	return terms
+}

@@ -1,0 +1,18 @@
+package questions
+
+import (
+	"context"
+
+	"weir/internal/figures/facts"
+	"weir/internal/figures/facts/figures"
+)
+
+// OpenFigures is a figures.Open. It lets other features ask what the routes answer, with the role and masks in ctx.
+func (s *Routes) OpenFigures(ctx context.Context) (figures.Sources, func()) {
+	sources, release := s.figureSources(ctx, figures.Request{})
+	sources.MayAsk = func(schema *facts.Schema, q *facts.Query) error { return s.MayAsk(ctx, schema, q) }
+	if s.Facts != nil {
+		sources.Orders = s.Orders.Progress()
+	}
+	return sources, release
+}

@@ -1,0 +1,158 @@
+package capacity
+
+import (
+	"fmt"
+	"math"
+	"os"
+	"strings"
+	"testing"
+	"time"
+)
+
+func shop(orders float64) Load {
+	const day = 24 * time.Hour
+	return Load{OrdersPerDay: orders, EventsPerOrder: 8, Peak: 5, Orders: 180 * day, Streams: 7 * day, Replicas: 3}
+}
+
+func TestSmallShopsGetTwoOfEverything(t *testing.T) {
+	p, err := For(shop(1000))
+	if err != nil || p.Process.Count != 2 || p.Serve.Count != 2 || p.Partitions != 8 || p.Process.Cores != leastCores {
+		t.Errorf("%+v, %v", p, err)
+	}
+}
+
+// CPU, disk and writes scale linearly with the shop's size, and the planned CPU covers the peak.
+func TestPlansGrowWithTheShop(t *testing.T) {
+	small, _ := For(shop(100e6))
+	large, err := For(shop(1000e6))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for what, ratio := range map[string]float64{
+		"CPU of process": large.Process.cores() / small.Process.cores(),
+		"CPU of serve":   large.Serve.Cores / small.Serve.Cores,
+		"disk of Kafka":  large.Kafka.DiskGB / small.Kafka.DiskGB,
+		"writes":         large.Kafka.WriteMBPerSecond / small.Kafka.WriteMBPerSecond,
+	} {
+		if ratio < 9 || ratio > 11 {
+			t.Errorf("%s: %.2f ×", what, ratio)
+		}
+	}
+	if busy := large.PeakPerSecond * ProcessMicros / 1e6; large.Process.cores() < busy {
+		t.Errorf("%+v for %.1f busy cores", large.Process, busy)
+	}
+	if busy := large.PeakPerSecond * ServeMicros / 1e6; large.Serve.Cores < busy {
+		t.Errorf("%+v for %.1f busy cores in each", large.Serve, busy)
+	}
+	if large.Partitions < large.Process.Count {
+		t.Errorf("%d partitions for %d instances", large.Partitions, large.Process.Count)
+	}
+}
+
+func TestStandbysAndJoiningInstancesKeepAllTables(t *testing.T) {
+	l := shop(100e6)
+	shared, _ := For(l)
+	for _, l.Standby = range []bool{true, false} {
+		l.RecoverAhead = !l.Standby
+		copied, err := For(l)
+		if total := shared.Process.DiskGB * float64(shared.Process.Count); err != nil || shared.Process.Count < 2 ||
+			math.Abs(copied.Process.DiskGB/total-1) > 1e-9 {
+			t.Errorf("each has %.0f GB, all tables are %.0f GB, %v", copied.Process.DiskGB, total, err)
+		}
+	}
+}
+
+func TestRemoteTablesNeedLittleMoreDiskThanTheFacts(t *testing.T) {
+	l := shop(5e6)
+	copied, _ := For(l)
+	l.RemoteTables = true
+	if remote, err := For(l); err != nil || remote.Serve.DiskGB-remote.FactsGB > copied.Serve.DiskGB/10 {
+		t.Errorf("%.0f GB instead of %.0f GB, %v", remote.Serve.DiskGB, copied.Serve.DiskGB, err)
+	}
+}
+
+func TestHistoryTakesDiskButNoMemory(t *testing.T) {
+	l := shop(5e6)
+	short, _ := For(l)
+	l.Facts = 4 * l.Orders
+	long, err := For(l)
+	if err != nil || long.Serve.MemoryMB != short.Serve.MemoryMB || long.Process != short.Process ||
+		long.Serve.DiskGB <= short.Serve.DiskGB || long.Kafka.DiskGB <= short.Kafka.DiskGB {
+		t.Errorf("with an archive: %+v, without: %+v, %v", long, short, err)
+	}
+}
+
+func TestClickHouseIsAdvisedOnceAServerTakesAnHourToFill(t *testing.T) {
+	small, _ := For(shop(100))
+	at, err := For(shop(small.ClickHouseFrom))
+	if err != nil || at.ClickHouseFrom != small.ClickHouseFrom || at.FillMinutes < 60 || at.FillMinutes > 62 {
+		t.Errorf("from %.0f orders a day, a server takes %.1f min, %v", small.ClickHouseFrom, at.FillMinutes, err)
+	}
+}
+
+func TestClickHouseMovesTheFactsToSinksThatShareThem(t *testing.T) {
+	l := shop(50e6)
+	l.RemoteTables = true
+	embedded, _ := For(l)
+	l.ClickHouse = true
+	p, err := For(l)
+	if err != nil || p.FactsGB != 0 || p.Serve.Cores > embedded.Serve.Cores/2 ||
+		p.FillMinutes > embedded.FillMinutes/10 || p.Sink.cores() < p.PeakPerSecond*SinkMicros/1e6 ||
+		embedded.Sink.Count != 0 {
+		t.Errorf("with ClickHouse: %+v, without: %+v, %v", p, embedded, err)
+	}
+}
+
+func TestImpossibleLoadsAreRefused(t *testing.T) {
+	none, huge := shop(0), shop(1e12)
+	for _, l := range []Load{none, huge} {
+		if p, err := For(l); err == nil {
+			t.Errorf("%+v", p)
+		}
+	}
+}
+
+func TestConstantsMatchTheManual(t *testing.T) {
+	page, err := os.ReadFile("../../../docs/performance.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for figure, constant := range map[string]bool{
+		"process` on that stream | 65 µs": ProcessMicros == 65, "the sink for that | 33 µs": SinkMicros == 33,
+		"per second | 114 µs": ServeMicros == 114, "remote tables | 28 µs": ThinServeMicros == 28,
+		"625 µs per order": FillMicros == 625, "under 180 MB": SinkMB == 180, "takes 3.6 KB": CaseBytes == 3600,
+		"| 20,000 | 15.6 µs": MeasuredRate == 20_000, "on disk | 1,500 |": StoredBytes == 1500,
+		"its alerts | 100 |": AlertBytes == 100, "store | 480 |": FactBytes == 480,
+		"expires | 490 |": KeyBytes == 490, "in Kafka | 180 |": ArchiveBytes == 180,
+		"compressed | 120 |": SourceBytes == 120, "live stream | 550 |": OwnBytes == 550,
+		"W takes 1.0 GB of memory": InstanceMB == 1000, "allows 700 MB": ServerMB == 700,
+	} {
+		if !constant || !strings.Contains(string(page), figure) {
+			t.Errorf("%q isn't both in docs/performance.md and in constants.go", figure)
+		}
+	}
+}
+
+func TestTheChartsDefaultsLastUntilClickHouseIsAdvised(t *testing.T) {
+	values, err := os.ReadFile("../../../configs/deploy/helm/weir/values.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	l := shop(1)
+	l.Facts, l.RecoverAhead = 1100*24*time.Hour, true // the defaults
+	small, _ := For(l)
+	l.OrdersPerDay = small.ClickHouseFrom
+	p, err := For(l)
+	advice := fmt.Sprintf("ClickHouse, at %.0f orders a day", l.OrdersPerDay)
+	for text, isEnough := range map[string]bool{
+		"storage: {size: 20Gi, ":             p.Process.DiskGB <= 20,
+		"storage: {size: 20Gi}":              p.Serve.DiskGB <= 20,
+		`requests: {cpu: "1", memory: 1Gi}`:  p.Process.Cores <= 1 && p.Process.MemoryMB <= 1024,
+		"requests: {cpu: 500m, memory: 1Gi}": p.Serve.Cores <= 0.5 && p.Serve.MemoryMB <= 1024,
+		advice:                               true,
+	} {
+		if err != nil || !isEnough || !strings.Contains(string(values), text) {
+			t.Errorf("values.yaml lacks %q, or that is too little for %+v (%v)", text, p, err)
+		}
+	}
+}

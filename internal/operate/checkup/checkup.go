@@ -1,0 +1,152 @@
+// Package checkup describes an installation to views/doctor and views/upgrade, which can't import the configuration. It
+// does the work of `weir doctor` and `weir upgrade`.
+package checkup
+
+import (
+	"cmp"
+	"context"
+	"log/slog"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"weir/configs"
+	"weir/internal/app/env"
+	"weir/internal/app/node"
+	"weir/internal/figures/metricbook"
+	"weir/internal/fraud/rules"
+	"weir/internal/operate/definitions"
+	"weir/topology"
+	"weir/topology/client"
+	"weir/topology/engine"
+	"weir/topology/remote"
+	"weir/topology/rule"
+	"weir/topology/rulebook"
+	"weir/views/books"
+	"weir/views/doctor"
+	"weir/views/upgrade"
+)
+
+// doctorWithin is the timeout for all checks together.
+const doctorWithin = time.Minute
+
+// Doctor checks this machine, the cluster, and the installation on it.
+func Doctor(ctx context.Context, e *env.Env) ([]doctor.Check, error) {
+	local := []doctor.Check{doctor.DataFolder(e.GroupsDir())}
+	checks, err := examine(ctx, e,
+		func(ctx context.Context, c *doctor.Config, info client.ClusterInfo, cl *kgo.Client) []doctor.Check {
+			c.Embedded = doctor.UsesEmbedded(ctx, c.Kafka, cl)
+			return append(c.Cluster(info, nil), c.Installation(ctx, cl)...)
+		})
+	return append(local, checks...), err
+}
+
+// Upgrade checks whether this version can use the data that the running version has stored.
+func Upgrade(ctx context.Context, e *env.Env) ([]doctor.Check, error) {
+	local := slices.Concat(upgrade.Broker(e.BrokerDir()), upgrade.Tables(e.GroupsDir()), upgrade.Tables(e.ViewsDir()))
+	checks, err := examine(ctx, e,
+		func(ctx context.Context, c *doctor.Config, _ client.ClusterInfo, cl *kgo.Client) []doctor.Check {
+			return checkStored(ctx, e, c, kadm.NewClient(cl))
+		})
+	return append(local, checks...), err
+}
+
+// examine connects to the cluster, and returns the results of check. If it is unreachable, that is the only result.
+func examine(ctx context.Context, e *env.Env,
+	check func(context.Context, *doctor.Config, client.ClusterInfo, *kgo.Client) []doctor.Check) ([]doctor.Check, error) {
+	ctx, cancel := context.WithTimeout(ctx, doctorWithin)
+	defer cancel()
+	info, unreachable := client.Probe(ctx, e.Kafka)
+	if unreachable = cmp.Or(e.NoBrokers, unreachable); unreachable == nil {
+		unreachable = e.ChooseIntake(ctx)
+	}
+	c, err := doctorConfig(e)
+	if err != nil {
+		return nil, err
+	}
+	if unreachable != nil {
+		return c.Cluster(info, unreachable), nil
+	}
+	cl, err := e.Kafka.Client()
+	if err != nil {
+		return nil, err
+	}
+	defer cl.Close()
+	return check(ctx, c, info, cl), nil
+}
+
+func doctorConfig(e *env.Env) (*doctor.Config, error) {
+	specs, err := e.TopicSpecs()
+	if err != nil {
+		return nil, err
+	}
+	graph, err := e.Topology()
+	if err != nil {
+		return nil, err
+	}
+	c := &doctor.Config{Kafka: e.Kafka, Specs: specs, Version: e.Version, MaxFuture: e.MaxFuture,
+		ExactlyOnce: e.Guarantee == string(engine.ExactlyOnce),
+		ACLsOf:      []string{configs.ACLsOfProcess, configs.ACLsOfServe}}
+	c.Graph, c.IsMuted, c.Optional = graph, e.Muted, e.OptionalTopics()
+	c.Archive, c.ArchiveOff = e.ArchiveTopic(), e.Facts.Retention == 0
+	if c.Names = e.Names(); e.Rules.File != configs.RulesOff {
+		c.Rules = func(ctx context.Context) (*rule.Set, error) {
+			latest, err := definitions.Latest(ctx, e, rulebook.Rules)
+			if err != nil {
+				return nil, err
+			}
+			return latest.Compile()
+		}
+	}
+	for _, g := range graph.Groups {
+		c.Groups = append(c.Groups, g.Name)
+	}
+	if e.RemoteTables.Listen != "" || e.Serve.Tables == configs.TablesRemote {
+		config, err := node.RemoteTLS(e)
+		if err != nil {
+			return nil, err
+		}
+		c.Remote = remote.NewClient(config)
+	}
+	c.MissingACLs = func(ctx context.Context, command string) ([]string, error) {
+		needs, err := e.ACLs(command)
+		if err != nil {
+			return nil, err
+		}
+		return e.MissingACLs(ctx, needs)
+	}
+	return c, nil
+}
+
+// checkStored checks the topics, definitions and rows in Kafka.
+func checkStored(ctx context.Context, e *env.Env, c *doctor.Config, adm *kadm.Client) []doctor.Check {
+	checks := c.Upgrade(ctx, adm)
+	if e.Rules.File != configs.RulesOff {
+		checks = append(checks, checkBook(ctx, e, "fraud rules", rules.Open))
+	}
+	checks = append(checks, checkBook(ctx, e, "metrics", metricbook.Open))
+	for _, g := range topology.StandardGroups() {
+		if g.Runs != topology.WithRules || e.Rules.File != configs.RulesOff {
+			checks = append(checks, upgrade.Rows(ctx, e.Kafka, adm, e.Names(), g.Table()))
+		}
+	}
+	return checks
+}
+
+type openBook func(*configs.Config, *slog.Logger) (*books.Book, error)
+
+// checkBook checks that this version can compile the cluster's current rules or metrics.
+func checkBook(ctx context.Context, e *env.Env, name string, open openBook) doctor.Check {
+	book, err := open(&e.Config, e.Logger)
+	if err != nil {
+		return upgrade.Book(name, 0, nil, err)
+	}
+	newest, err := book.Newest(ctx)
+	if err != nil {
+		return upgrade.Book(name, 0, nil, err)
+	}
+	_, left := newest.Usable()
+	return upgrade.Book(name, newest.Revision, left, nil)
+}

@@ -1,0 +1,135 @@
+package woocommerce
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"weir/internal/dev/testkit/providertest"
+	"weir/internal/shops/connections"
+	"weir/topology/event/provider"
+	"weir/topology/sim/shop"
+	"weir/topology/sim/webhooks"
+)
+
+func (s *store) mondaysBooks() (string, error) {
+	s.connect(s.Login())
+	books, err := s.Books(s.Context(), monday, monday.AddDate(0, 0, 1))
+	var lines []string
+	for _, l := range books {
+		lines = append(lines, fmt.Sprint(l.Number, " ", map[bool]int64{false: l.Amount, true: -l.Amount}[l.IsRefund]))
+	}
+	return strings.Join(lines, ", "), err
+}
+
+func TestTheBooksHaveADaysPaymentsAndRefunds(t *testing.T) {
+	s := newStore(t)
+	hour := func(n int) time.Time { return monday.Add(time.Duration(n) * time.Hour) }
+	s.put(1, hour(0), hour(0), `,"number":"A-1"`)
+	s.put(2, hour(-90), hour(2), fmt.Sprintf(`,"date_paid_gmt":%q`, gmt(hour(2))))
+	s.put(3, hour(-90), hour(3), `,"refunds":[{"id":30,"total":"-5.00"}]`)
+	s.put(4, hour(4), hour(90), `,"status":"failed"`)
+	s.put(5, hour(5), hour(5), `,"parent_id":1,"created_via":"dokan"`)
+	s.put(6, hour(6), hour(6), `,"status":"cancelled"`)
+	s.put(7, hour(7), hour(7), `,"status":"trash"`)
+	s.put(8, hour(8), hour(8), `,"date_paid_gmt":"","refunds":[{"id":80,"total":"-50.00"}]`)
+	s.put(9, hour(24), hour(24), "")
+	const want = "A-1 5000, 2 5000, 3 -500, 4 5000"
+	for _, o := range []providertest.WooOptions{{}, {NoAnalytics: true}, {ImportedTo: hour(12)}, {ImportedTo: hour(30)}} {
+		s.Configure(o)
+		if got, err := s.mondaysBooks(); got != want || err != nil {
+			t.Errorf("%+v: got %s, %v, want %s", o, got, err, want)
+		}
+	}
+	s.Configure(providertest.WooOptions{ImportedTo: hour(1)})
+	if _, err := s.mondaysBooks(); !errors.Is(err, connections.ErrBooksPending) {
+		t.Errorf("got %v before the scheduled import", err)
+	}
+}
+
+func TestTheReportHasTheLastWord(t *testing.T) {
+	s := newStore(t)
+	s.put(1, monday, monday, "")
+	s.put(2, monday, monday, "")
+	s.on(func(w http.ResponseWriter, r *http.Request) bool {
+		if strings.HasSuffix(r.URL.Path, reportPath) {
+			fmt.Fprint(w, `[{"order_id":1,"parent_id":0,"total_sales":49.9}]`)
+		}
+		return strings.HasSuffix(r.URL.Path, reportPath)
+	})
+	if got, err := s.mondaysBooks(); got != "1 4990" || err != nil {
+		t.Errorf("got %s, %v", got, err)
+	}
+}
+
+func TestTheBooksOfABusyDayAreComplete(t *testing.T) {
+	s := newStore(t)
+	for id := 1; id <= 500; id++ {
+		paid := monday.Add(time.Duration(id) * time.Minute)
+		s.put(id, paid.AddDate(0, 0, -id%2), paid, fmt.Sprintf(`,"date_paid_gmt":%q`, gmt(paid)))
+	}
+	s.emptyEvery(3)
+	if got, err := s.mondaysBooks(); strings.Count(got, " 5000") != 500 || err != nil {
+		t.Errorf("got %d sales, %v", strings.Count(got, " 5000"), err)
+	}
+}
+
+func TestAComparisonFindsWhatNoListOfChangesShows(t *testing.T) {
+	s := newStore(t)
+	w, later := s.newWeir(0), monday.Add(time.Hour)
+	const refund = `,"refunds":[{"id":%d,"total":"-50.00"}]`
+	for _, body := range [][]byte{
+		order(1, monday, monday, `,"number":"1001"`),
+		order(2, monday, monday.Add(time.Second), fmt.Sprintf(refund, 20)),
+		order(3, monday, later, ""),
+		order(4, monday, later, `,"status":"on-hold"`),
+		order(5, monday, monday, ""), order(5, monday, later, `,"status":"cancelled"`),
+		order(5, monday, later.Add(time.Hour), `,"status":"refunded"`+fmt.Sprintf(refund, 50)),
+		order(6, monday, monday, ""),
+	} {
+		s.Take("order.updated", body)
+		w.feed(s.live(body))
+	}
+	s.DeleteOrder(1)
+	s.DeleteRefund(20)
+	// Order deleted arrives after the order was restored, and Order restored is lost.
+	w.feed(s.records(provider.Settings{Topic: "order.deleted", Now: later.Add(time.Minute)}, []byte(`{"id":3}`)))
+	s.setClock(monday.AddDate(0, 0, 1))
+	if ids, _ := w.reconcile(monday, 1); !slices.Equal(ids, []string{"1", "2", "3", "4", "5"}) {
+		t.Errorf("the orders %v differed", ids)
+	}
+}
+
+func TestAShopWithEveryKindOfOrderAgrees(t *testing.T) {
+	s := newStore(t)
+	g, err := webhooks.New(webhooks.Options{As: name, Boost: 5,
+		Shop: shop.Options{Seed: 1, Start: monday, Orders: 400, Rate: 400 / (48 * time.Hour).Seconds()}})
+	s.must(err)
+	var delivered [][]byte
+	for n := 0; ; n++ {
+		hook, ok := g.Next()
+		if !ok {
+			break
+		}
+		if s.Take("order.updated", hook.Body); n%3 > 0 {
+			delivered = append(delivered, hook.Body)
+		}
+	}
+	end := monday.Add(webhooks.LongestLife + 72*time.Hour)
+	s.setClock(end)
+
+	w := s.newWeir(0)
+	w.feed(s.imported(end))
+	if differing := w.differing(monday, 30); len(differing) > 0 {
+		t.Errorf("the history differs from the books: %+v", differing)
+	}
+	w = s.newWeir(0)
+	w.feed(s.live(delivered...))
+	if ids, _ := w.reconcile(monday, 30); len(ids) == 0 {
+		t.Error("losing a third of the webhooks changed nothing")
+	}
+}
