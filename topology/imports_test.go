@@ -21,8 +21,9 @@ import (
 )
 
 // layers is the import rule of docs/architecture.md: cmd → configs → {views, dashboard} → processors → topology.
-// A package may import its own unit and lower layers. Units of one layer never import each other.
-var layers = [][]string{{"cmd"}, {"configs"}, {"views", "dashboard"}, {"processors"}, {"topology"}}
+// A package may import its own unit and lower layers, also by way of internal. Units of one layer never import each
+// other. views/api stands above the rest of views, because it assembles features that need the configuration.
+var layers = [][]string{{"cmd"}, {"views/api"}, {"configs"}, {"views", "dashboard"}, {"processors"}, {"topology"}}
 
 // restricted libraries, and the files (path.Match patterns) that may import them: they are hidden behind these.
 var restricted = map[string][]string{
@@ -45,7 +46,7 @@ var restricted = map[string][]string{
 
 // exceptions are files that break the rule on libraries for now. One that no longer does must go from here.
 var exceptions = map[string]string{
-	"internal/app/pipeline/server.go": "github.com/lovoo/goka", // names the type of a view's options
+	"internal/app/core/tables.go": "github.com/lovoo/goka", // names the type of a view's options
 }
 
 type listed struct {
@@ -89,6 +90,9 @@ func ownPackages(t *testing.T) []listed {
 func place(t *testing.T, pkg string) (layer int, unit string) {
 	t.Helper()
 	parts := strings.Split(strings.TrimPrefix(pkg, "weir/"), "/")
+	if pkg == "weir/views/api" {
+		parts = []string{"views/api"}
+	}
 	for i, names := range layers {
 		if !slices.Contains(names, parts[0]) {
 			continue
@@ -103,21 +107,48 @@ func place(t *testing.T, pkg string) (layer int, unit string) {
 }
 
 func TestImportsGoOneWay(t *testing.T) {
+	imports := map[string][]string{}
 	for _, p := range ownPackages(t) {
-		layer, unit := place(t, p.ImportPath)
-		for _, to := range p.Imports {
-			if to != "weir" && !strings.HasPrefix(to, "weir/") {
+		imports[p.ImportPath] = slices.DeleteFunc(p.Imports, func(to string) bool { return !strings.HasPrefix(to, "weir/") })
+	}
+	for pkg := range imports {
+		if isInternal(pkg) {
+			continue
+		}
+		layer, unit := place(t, pkg)
+		viewsLayer, _ := place(t, "weir/views")
+		for to, by := range reached(imports, pkg) {
+			if isInternal(to) {
+				if layer > viewsLayer || strings.HasPrefix(to, "weir/internal/dev/testkit") {
+					t.Errorf("%s must not depend on %s, which %s imports", pkg, to, by)
+				}
 				continue
 			}
-			toLayer, toUnit := place(t, to)
-			switch {
+			switch toLayer, toUnit := place(t, to); {
 			case toLayer < layer:
-				t.Errorf("%s imports %s, which stands above it", p.ImportPath, to)
+				t.Errorf("%s depends on %s, which stands above it; %s imports it", pkg, to, by)
 			case toLayer == layer && toUnit != unit:
-				t.Errorf("%s imports its sibling %s; what both need belongs to topology", p.ImportPath, to)
+				t.Errorf("%s depends on its sibling %s; what both need belongs to topology", pkg, to)
 			}
 		}
 	}
+}
+
+func isInternal(pkg string) bool { return strings.HasPrefix(pkg, "weir/internal/") }
+
+// reached returns what a package imports, directly or by way of internal, each with a package that imports it.
+func reached(imports map[string][]string, pkg string) map[string]string {
+	all := map[string]string{}
+	for todo := []string{pkg}; len(todo) > 0; todo = todo[1:] {
+		for _, to := range imports[todo[0]] {
+			if all[to] == "" {
+				if all[to] = todo[0]; isInternal(to) {
+					todo = append(todo, to)
+				}
+			}
+		}
+	}
+	return all
 }
 
 // A doc.go that lists the package's files lists all of them, and no others.

@@ -13,7 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"weir/internal/app/env"
-	"weir/internal/app/pipeline"
+	"weir/internal/operate/deadletters"
 	"weir/internal/operate/inspect"
 	"weir/topology/access"
 	"weir/topology/event"
@@ -53,7 +53,7 @@ func deadLettersCommand(sys system, use string, c *cobra.Command,
 		if err := a.FollowTrial(ctx); err != nil {
 			return err
 		}
-		letters, err := pipeline.DeadLetters(&a.Config, adm, a.Logger)
+		letters, err := deadletters.Open(&a.Config, adm, a.Logger)
 		if err != nil {
 			return err
 		}

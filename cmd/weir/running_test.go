@@ -29,7 +29,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"weir/configs"
-	"weir/internal/app/pipeline"
+	"weir/internal/app/core"
 	"weir/internal/dev/testkit/kafkatest"
 	"weir/internal/dev/testkit/tier"
 	"weir/processors/orders"
@@ -448,7 +448,7 @@ func (r *running) tables() (rows tables) {
 	if err != nil {
 		r.t.Fatal(err)
 	}
-	set, err := pipeline.Metrics(&config.Config)
+	set, err := core.Metrics(&config.Config)
 	if err != nil {
 		r.t.Fatal(err)
 	}

@@ -10,7 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"weir/internal/app/pipeline"
+	"weir/internal/fraud"
 	"weir/views/api"
 )
 
@@ -30,7 +30,7 @@ store whose holds are on. With sign-in, that needs an admin's token.`,
 }
 
 func testVerdicts(ctx context.Context, a *app, _ []string) error {
-	targets, err := pipeline.HoldTargets(&a.Config, pipeline.Deps{Logger: a.Logger})
+	targets, err := fraud.HoldTargets(&a.Config, a.Logger)
 	if err != nil {
 		return err
 	}

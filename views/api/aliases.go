@@ -8,11 +8,13 @@ import (
 	"weir/internal/figures/definitions"
 	"weir/internal/figures/orders"
 	"weir/internal/figures/questions"
+	"weir/internal/files/connect"
 	"weir/internal/fraud/advice"
 	"weir/internal/fraud/alerts"
 	"weir/internal/fraud/entities"
-	"weir/internal/shops/intake"
-	"weir/internal/shops/routes/settings"
+	"weir/internal/shops/connections"
+	"weir/internal/shops/ingest"
+	"weir/internal/shops/settings"
 	"weir/internal/support/bodies"
 	"weir/topology/access"
 	"weir/topology/metric"
@@ -127,27 +129,27 @@ type (
 	LinkingEntity        = entities.LinkingEntity
 	Timeline             = entities.Timeline
 	TimelineEntry        = entities.TimelineEntry
-	BlindDefinition      = intake.BlindDefinition
-	ConnectRequest       = intake.ConnectRequest
-	ConnectedSource      = intake.ConnectedSource
-	Connection           = intake.Connection
-	Connector            = intake.Connector
-	Coverage             = intake.Coverage
-	CurrencyTotal        = intake.CurrencyTotal
-	Events               = intake.Events
-	EventsError          = intake.EventsError
-	EventsReceipt        = intake.EventsReceipt
-	LatestEvent          = intake.LatestEvent
-	MappedField          = intake.MappedField
-	MappingTrial         = intake.MappingTrial
-	MinuteOrders         = intake.MinuteOrders
-	PastRequest          = intake.PastRequest
-	PastTrial            = intake.PastTrial
-	RecordColumn         = intake.RecordColumn
-	RefusedEvent         = intake.RefusedEvent
-	RefusedKind          = intake.RefusedKind
-	RefusedRecord        = intake.RefusedRecord
-	Sample               = intake.Sample
+	BlindDefinition      = connect.BlindDefinition
+	ConnectRequest       = connect.ConnectRequest
+	ConnectedSource      = connect.ConnectedSource
+	Connection           = connect.Connection
+	Connector            = connect.Connector
+	Coverage             = connect.Coverage
+	CurrencyTotal        = connect.CurrencyTotal
+	Events               = bodies.Events
+	EventsError          = bodies.EventsError
+	EventsReceipt        = bodies.EventsReceipt
+	LatestEvent          = connect.LatestEvent
+	MappedField          = connect.MappedField
+	MappingTrial         = connect.MappingTrial
+	MinuteOrders         = connect.MinuteOrders
+	PastRequest          = connect.PastRequest
+	PastTrial            = connect.PastTrial
+	RecordColumn         = connect.RecordColumn
+	RefusedEvent         = bodies.RefusedEvent
+	RefusedKind          = connect.RefusedKind
+	RefusedRecord        = connect.RefusedRecord
+	Sample               = connect.Sample
 	Checks               = orders.Checks
 	Client               = orders.Client
 	Entry                = orders.Entry
@@ -179,28 +181,28 @@ type (
 	ProposedMetric       = questions.ProposedMetric
 	Shop                 = questions.Shop
 	WindowInfo           = questions.WindowInfo
-	BookDifference       = settings.BookDifference
-	BooksDay             = settings.BooksDay
-	BooksFigures         = settings.BooksFigures
-	BooksNote            = settings.BooksNote
+	BookDifference       = connections.BookDifference
+	BooksDay             = connections.BooksDay
+	BooksFigures         = connections.BooksFigures
+	BooksNote            = connections.BooksNote
 	ConnectionAccount    = settings.ConnectionAccount
-	ConnectionBooks      = settings.ConnectionBooks
-	ConnectionChange     = settings.ConnectionChange
-	ConnectionHistory    = settings.ConnectionHistory
-	ConnectionHolds      = settings.ConnectionHolds
-	ConnectionList       = settings.ConnectionList
-	ConnectionLogin      = settings.ConnectionLogin
-	ConnectionWebhooks   = settings.ConnectionWebhooks
-	Connections          = settings.Connections
-	HoldsChange          = settings.HoldsChange
-	CustomStatus         = settings.CustomStatus
-	StatusChange         = settings.StatusChange
-	PluginRequest        = settings.PluginRequest
+	ConnectionBooks      = connections.ConnectionBooks
+	ConnectionChange     = connections.ConnectionChange
+	ConnectionHistory    = connections.ConnectionHistory
+	ConnectionHolds      = connections.ConnectionHolds
+	ConnectionList       = connections.ConnectionList
+	ConnectionLogin      = connections.ConnectionLogin
+	ConnectionWebhooks   = connections.ConnectionWebhooks
+	Connections          = connections.Connections
+	HoldsChange          = connections.HoldsChange
+	CustomStatus         = connections.CustomStatus
+	StatusChange         = connections.StatusChange
+	PluginRequest        = connections.PluginRequest
 	ProviderChange       = settings.ProviderChange
-	ProviderConnection   = settings.ProviderConnection
+	ProviderConnection   = connections.ProviderConnection
 	ProviderSettings     = settings.ProviderSettings
 	RatesInfo            = settings.RatesInfo
-	ReceivedType         = settings.ReceivedType
+	ReceivedType         = ingest.ReceivedType
 	ReceiverChange       = settings.ReceiverChange
 	ReceiverSettings     = settings.ReceiverSettings
 	ReceiverTest         = settings.ReceiverTest
@@ -323,7 +325,7 @@ func IsLocal(r *http.Request) bool                 { return route.IsLocal(r) }
 func IsProxied(r *http.Request) bool               { return route.IsProxied(r) }
 
 // NoteToDo adds a sentence to ConnectionList.ToDo, in the response to a change of the connections.
-func NoteToDo(ctx context.Context, sentence string) { settings.NoteToDo(ctx, sentence) }
+func NoteToDo(ctx context.Context, sentence string) { connections.NoteToDo(ctx, sentence) }
 
 func DescribeRules(book rulebook.Book, set *rule.Set, problem string) Rules {
 	return authoring.DescribeRules(book, set, problem)

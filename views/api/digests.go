@@ -5,7 +5,6 @@ import (
 	"context"
 
 	"weir/internal/figures/digest/publish"
-	"weir/internal/figures/facts/figures"
 	"weir/views/panels"
 )
 
@@ -15,14 +14,7 @@ type Digests = publish.Config
 // RunDigests publishes digests until ctx ends. It reads the facts as requests do, so that both show the same figures.
 func RunDigests(ctx context.Context, deps Deps, cfg Digests) error {
 	s := deps.questions(deps.Server())
-	facts := func(ctx context.Context) (*figures.Reader, func(), error) {
-		r, err := s.Open(ctx)
-		if err != nil {
-			return nil, nil, err
-		}
-		return r.Reader, r.Close, nil
-	}
 	boards := cmp.Or(deps.boards, &panels.Routes{}) // without routes, there are no schedules
-	return publish.Run(ctx, cfg, &publish.Sources{Catalogue: s.Catalogue, Progress: s.Metrics.Progress, Facts: facts,
+	return publish.Run(ctx, cfg, &publish.Sources{Catalogue: s.Catalogue, Progress: s.Metrics.Progress, Facts: s.OpenReader,
 		Incidents: deps.Incidents.List, Ledger: deps.Ledger, Cases: deps.Cases, Schedules: boards.Schedules})
 }

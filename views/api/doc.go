@@ -1,6 +1,6 @@
-// Package api assembles the view server's HTTP handler from its features. [Deps] describes what a server has, and
-// [Deps.Features] hands each feature its part. The routes themselves are in the features' packages, and views/route has
-// what they share.
+// Package api lets other programs assemble a view server's HTTP handler: [Deps] describes what a server has, and [New]
+// hands each feature its part. It also keeps the released names of what has moved to the features.
 //
-// openapi.json is generated from the routes, and a test checks that it is up to date.
+// weir's own view server doesn't use [Deps], which gets no new fields; internal/app/pipeline lists its features.
+// openapi.json is generated from that server's routes, and a test checks that it is up to date.
 package api

@@ -7,17 +7,20 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
+	"weir/internal/app/livepush"
 	"weir/internal/figures/definitions"
-	"weir/internal/figures/facts"
 	"weir/internal/figures/facts/figures"
 	"weir/internal/figures/names"
 	"weir/internal/figures/orders"
 	"weir/internal/figures/questions"
+	"weir/internal/files/connect"
+	"weir/internal/files/register"
 	"weir/internal/fraud/advice"
 	"weir/internal/fraud/alerts"
 	"weir/internal/fraud/entities"
-	"weir/internal/shops/intake"
-	"weir/internal/shops/routes/settings"
+	"weir/internal/shops/connections"
+	"weir/internal/shops/ingest"
+	"weir/internal/shops/settings"
 	"weir/internal/support/bodies"
 	"weir/topology"
 	"weir/topology/access"
@@ -77,14 +80,20 @@ func (d *Deps) Features(s *route.Server) []route.Feature {
 	if d.Enforcers != nil {
 		verdict.NoteAsked = d.Enforcers.NoteAsked
 	}
+	stored := &settings.Routes{Server: s, Settings: d.Settings, Questions: figures, Demo: d.Demo, Admit: history.Admit}
+	stores := &connections.Routes{Routes: stored, Connections: d.Connections, Tokens: sessions}
+	stores.Holds, _ = d.Connections.(connections.Holder)
+	stores.Statuses, _ = d.Settings.(connections.StatusBook)
+	stored.Connected = stores.Connected
 	features := []route.Feature{bodies.Feature(), {Name: "handlers", Routes: d.handlers}}
 	for _, routes := range []interface{ Feature() route.Feature }{
 		d.status(s),
 		sessions,
 		&audit.Routes{Server: s, Auditor: d.Audit},
-		&settings.Routes{Server: s, Settings: d.Settings, Connections: d.Connections, Imports: history,
-			Questions: figures, Tokens: sessions},
-		&intake.Routes{Server: s, Events: d.Events, Connector: d.Connector,
+		stored,
+		stores,
+		&connect.Routes{Server: s, Connector: d.Connector},
+		&ingest.Routes{Server: s, Events: d.Events,
 			AdmitImport: func() error { return history.Admit(imports.PrepareFolder) }},
 		history,
 		&deadletter.Routes{Server: s, Letters: d.Letters},
@@ -92,7 +101,7 @@ func (d *Deps) Features(s *route.Server) []route.Feature {
 
 		figures,
 		d.orders(s, figures),
-		&names.Routes{Server: s, Facts: d.Facts, Connections: d.Connections},
+		&names.Routes{Server: s, Facts: d.Facts, Connections: stores.List},
 		&definitions.Routes{Server: s, Book: d.Book},
 		d.boards,
 		&monitors.Routes{Server: s, MonitorBook: d.MonitorBook, Ranges: d.Ranges, Figures: d.OpenFigures,
@@ -139,13 +148,11 @@ func (d *Deps) OpenFigures(ctx context.Context) (figures.Sources, func()) {
 }
 
 // unchecked returns the periods of the imports that are marked as unchecked, if the register can tell.
-func (d *Deps) unchecked() (periods figures.Unchecked) {
-	if register, ok := d.Register.(interface{ Unchecked() []imports.Record }); ok {
-		for _, r := range register.Unchecked() {
-			periods = append(periods, facts.Period{From: r.First.UnixMilli(), To: r.Last.UnixMilli() + 1})
-		}
+func (d *Deps) unchecked() figures.Unchecked {
+	if listed, ok := d.Register.(interface{ Unchecked() []imports.Record }); ok {
+		return register.Periods(listed.Unchecked())
 	}
-	return periods
+	return nil
 }
 
 func (d *Deps) orders(s *route.Server, figures *questions.Routes) *orders.Routes {
@@ -168,10 +175,7 @@ func (d *Deps) handlers(r route.Router) {
 		r.HandleForMasked(access.Viewer, "GET /metrics",
 			promhttp.HandlerFor(d.Gatherer, promhttp.HandlerOpts{EnableOpenMetrics: true}))
 	}
-	for _, path := range live.Paths() { // they check who connects themselves: browsers send tokens after the request
-		r.HandleForMasked(access.Anyone, "GET "+path, d.Live)
-	}
-	r.HandleForMasked(access.Anyone, "POST "+live.StreamPath, d.Live)
+	livepush.Handle(r, d.Live)
 	r.HandleForMasked(access.Viewer, route.PromPattern, d.Prom)
 	r.Handle(access.Admin, "/debug/pprof/", d.Profiles)
 	r.HandleForMasked(access.Viewer, "/", d.Dashboard)

@@ -2,7 +2,6 @@ package api
 
 import (
 	"encoding/json"
-	"net/http"
 	"os"
 	"reflect"
 	"strings"
@@ -11,7 +10,6 @@ import (
 	"weir/internal/dev/testkit/eventtest"
 	"weir/topology/alert"
 	"weir/topology/event"
-	"weir/views/live"
 	"weir/views/personal"
 	"weir/views/query"
 	"weir/views/route"
@@ -26,16 +24,7 @@ func newMask(t *testing.T) *personal.Mask {
 	return mask
 }
 
-func TestEveryLiveTopicIsMasked(t *testing.T) {
-	_, private := (&Privacy{Mask: newMask(t)}).Live(LiveRows{}, nil, live.MetricTopics{})
-	for name := range live.LeastRoles() {
-		if private.Topics.(maskedTopics)[name] == nil {
-			t.Errorf("the live topic %s is missing in maskedTopics", name)
-		}
-	}
-}
-
-func TestUndeclaredTopicsAreRefusedAndTypesMasked(t *testing.T) {
+func TestUndeclaredTypesAreMasked(t *testing.T) {
 	type novel struct {
 		Link string `header:"Link"`
 		Body struct {
@@ -45,9 +34,6 @@ func TestUndeclaredTopicsAreRefusedAndTypesMasked(t *testing.T) {
 		}
 	}
 	mask := newMask(t)
-	if _, err := (maskedTopics{}).Open("novel/1", nil); err.(*live.Problem).Status != http.StatusForbidden {
-		t.Errorf("an undeclared topic: %v", err)
-	}
 	v := &novel{Link: "ann"}
 	v.Body.ByName, v.Body.Raw, v.Body.Any = map[string]int{"ann": 1}, []byte(`"ann"`), []*Client{{IP: "ann"}}
 	plain, _ := json.Marshal(v)

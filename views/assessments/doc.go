@@ -19,4 +19,5 @@
 //	erase.go    removes a customer from a record
 //	stats.go    Prometheus metrics
 //	routes.go   the feature and its routes
+//	adapter.go  for programs that assemble the routes as earlier releases did
 package assessments

@@ -23,11 +23,7 @@ type Routes struct {
 
 // Feature returns what the feature adds to a view server.
 func (s *Routes) Feature() route.Feature {
-	var tasks []route.Task
-	if service, ok := s.Assessments.(*Service); ok {
-		tasks = []route.Task{{Name: "assessments", Run: service.Run, IsFoundation: true}}
-	}
-	return route.Feature{Name: "assessments", Routes: s.routes, Masks: masks, Tasks: tasks}
+	return route.Feature{Name: "assessments", Routes: s.routes, Masks: masks, Tasks: s.tasks()}
 }
 
 var masks = []route.Mask{

@@ -18,11 +18,7 @@ type Routes struct {
 
 // Feature returns what the feature adds to a view server.
 func (s *Routes) Feature() route.Feature {
-	var tasks []route.Task
-	if m, ok := s.Coverage.(*Monitor); ok {
-		tasks = []route.Task{{Name: "coverage", Run: m.Run}}
-	}
-	return route.Feature{Name: "coverage", Routes: s.routes, Masks: masks, Tasks: tasks}
+	return route.Feature{Name: "coverage", Routes: s.routes, Masks: masks, Tasks: s.tasks()}
 }
 
 var masks = []route.Mask{

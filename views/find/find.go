@@ -60,8 +60,8 @@ type Hit struct {
 // IsPersonal reports whether ids of a kind are personal data.
 func IsPersonal(kind string) bool { return kind != "case" && kind != "alert" && personal.IsKind(kind) }
 
-// Search returns the groups that have results. Exact results come first in their group, and so do their groups.
-func Search(src Source, q Query) ([]Group, error) {
+// run is Search with the numbers of orders, which may be nil.
+func run(src Source, numbers NumberSource, q Query) ([]Group, error) {
 	s := searcher{Source: src, Query: q, hits: map[string][]Hit{}}
 	if !s.parse() {
 		return nil, nil
@@ -69,7 +69,7 @@ func Search(src Source, q Query) ([]Group, error) {
 	if err := s.byEmail(); err != nil {
 		return nil, err
 	}
-	if numbers, ok := src.(NumberSource); ok && !s.revealed {
+	if numbers != nil && !s.revealed {
 		for _, id := range numbers.ByNumber(s.Text, q.Limit+1) {
 			s.add("order", Hit{ID: id, Exact: true})
 		}

@@ -123,7 +123,7 @@ func (s *Routes) search(ctx context.Context, in *SearchRequest, freshness route.
 		q.Text = sent.Get("q")
 	}
 	l := s.newLookup(ctx)
-	groups, err := Search(l, q)
+	groups, err := run(l, l, q)
 	if err != nil {
 		return nil, s.Problem(err)
 	}

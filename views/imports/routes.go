@@ -13,7 +13,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"weir/internal/shops/intake"
+	"weir/internal/support/bodies"
 	"weir/topology/access"
 	"weir/topology/statefile"
 	"weir/views/route"
@@ -24,7 +24,7 @@ type Routes struct {
 	*route.Server
 	Uploads        *Uploads                             // nil: files can't be imported here
 	Register       ImportRegister                       // nil: imports can't be listed or undone here
-	Events         intake.Events                        // may be nil
+	Events         bodies.Events                        // may be nil
 	DeadLetters    func(context.Context) (int64, error) // returns their number
 	CountedAt      func() time.Time                     // if set, events sent after that time may still be hidden
 	OrderRetention time.Duration

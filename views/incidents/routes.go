@@ -19,14 +19,17 @@ import (
 type Routes struct {
 	*route.Server
 	Incidents  Incidents            // may be nil
+	Service    *Service             // runs the checks, stores silences and deletes marks; may be nil
 	HasMonitor func(id string) bool // if nil, any id can be silenced
+
+	marks markDeleter // may be nil
 }
 
 // Feature returns what the feature adds to a view server.
 func (s *Routes) Feature() route.Feature {
 	var tasks []route.Task
-	if service, ok := s.Incidents.(*Service); ok {
-		tasks = []route.Task{{Name: "incidents", Run: service.Run}}
+	if s.adapt(); s.Service != nil {
+		tasks = []route.Task{{Name: "incidents", Run: s.Service.Run}}
 	}
 	return route.Feature{Name: "incidents", Routes: s.routes, Masks: masks, Tasks: tasks}
 }
@@ -41,8 +44,7 @@ var masks = []route.Mask{
 }
 
 func (s *Routes) routes(r route.Router) {
-	service, _ := s.Incidents.(*Service)
-	silenceRoutes{s, service}.register(r)
+	silenceRoutes{s, s.Service}.register(r)
 	r = r.Needs(s.Incidents != nil, "incidents aren't available on this server")
 	route.Add(r, access.Viewer, route.Op{ID: "list-incidents", Path: "GET /v1/incidents", Tag: "incidents",
 		Summary: "Get whether the shop is selling normally, and list incidents", Errors: []int{503}},
@@ -219,11 +221,10 @@ func (s *Routes) deleteMark(ctx context.Context, in *deleteMarkInput) (*markOutp
 	if i < 0 {
 		return nil, huma.Error404NotFound(fmt.Sprintf("there is no mark %q; GET /v1/marks lists them", in.ID))
 	}
-	store, ok := s.Incidents.(markDeleter)
-	if !ok {
+	if s.marks == nil {
 		return nil, huma.Error503ServiceUnavailable("marks can't be deleted on this server")
 	}
-	if err := store.DeleteMark(ctx, in.ID); err != nil {
+	if err := s.marks.DeleteMark(ctx, in.ID); err != nil {
 		return nil, route.TryAgain(huma.Error503ServiceUnavailable("couldn't delete the mark: " + err.Error()))
 	}
 	return &markOutput{marks[i]}, nil

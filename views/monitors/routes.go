@@ -27,10 +27,13 @@ type Routes struct {
 	Ranges            *normal.Ranges      // may be nil
 	Figures           figures.Open        // may be nil
 	NotifiesIncidents func() bool
+	// Problems returns why monitors can't be checked, by their id. It may be nil.
+	Problems func() map[string]string
 }
 
 // Feature returns what the feature adds to a view server.
 func (s *Routes) Feature() route.Feature {
+	s.adapt()
 	return route.Feature{Name: "monitors", Routes: s.routes, Masks: masks,
 		Tasks:   definitions.Tasks(rulebook.Monitors, s.MonitorBook),
 		Exports: []route.Export{route.Exports(monitorTable)}}
@@ -113,8 +116,8 @@ func (s *Routes) allMonitors() *monitorsOutput {
 	book, _ := s.MonitorBook.Newest()
 	out := &monitorsOutput{ETag: definitions.RevisionETag(book.Revision), Body: DescribeMonitors(book, s.Catalogue)}
 	out.Body.Notifies = s.NotifiesIncidents()
-	if checks, ok := s.Incidents.(interface{ MonitorProblems() map[string]string }); ok {
-		problems := checks.MonitorProblems()
+	if s.Problems != nil {
+		problems := s.Problems()
 		for i, m := range out.Body.Monitors {
 			if m.Problem == "" && !m.Paused {
 				out.Body.Monitors[i].Problem = problems[m.ID]

@@ -126,8 +126,7 @@ func (s *Source) observe(ctx context.Context, a *asked, groups []groupView, open
 func (s *Source) isFailing(g groupView) bool {
 	states, err := g.view.Partitions()
 	if err != nil {
-		missing, ok := g.view.(interface{ Missing() bool })
-		return !ok || !missing.Missing()
+		return !g.view.Missing()
 	}
 	recovered := 0
 	for _, p := range states {

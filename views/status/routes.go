@@ -34,13 +34,15 @@ type Routes struct {
 	Entities  entities.Entities         // may be nil
 	Topology  topology.Graph
 
-	FactsComplete func() bool // may be nil
+	FactsComplete func() bool       // may be nil
+	LagHistory    func() []LagPoint // may be nil
 
 	wasReady, hadFacts atomic.Bool
 }
 
 // Feature returns what the feature adds to a view server.
 func (s *Routes) Feature() route.Feature {
+	s.adapt()
 	return route.Feature{Name: "status", Routes: s.routes, Masks: masks}
 }
 
@@ -87,8 +89,8 @@ func (s *Routes) registerLag(r route.Router) {
 		func(context.Context, *struct{}) (*lagOutput, error) {
 			out := &lagOutput{}
 			out.Body.Points = []LagPoint{}
-			if source, ok := s.Status.(interface{ LagHistory() []LagPoint }); ok {
-				out.Body.Points = append(out.Body.Points, source.LagHistory()...)
+			if s.LagHistory != nil {
+				out.Body.Points = append(out.Body.Points, s.LagHistory()...)
 			}
 			return out, nil
 		})

@@ -192,6 +192,7 @@ type groupView struct {
 	view interface {
 		Counters() map[string]int64
 		Damaged() int
+		Missing() bool
 		Progress() query.Progress
 		Partitions() ([]views.PartitionState, error)
 		NoteEnds(ends []int64)

@@ -267,6 +267,8 @@ type copyAt struct {
 	counters   map[string]int64
 }
 
+func (*copyAt) Missing() bool { return false }
+
 func (c *copyAt) Damaged() int                 { return 0 }
 func (c *copyAt) Counters() map[string]int64   { return maps.Clone(c.counters) }
 func (c *copyAt) Progress() query.Progress     { return query.Progress{} }

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"weir/configs"
-	"weir/internal/app/pipeline"
+	"weir/internal/shops/demoshop"
 	"weir/internal/shops/ingest"
 	"weir/topology"
 	"weir/topology/assessment"
@@ -134,7 +134,7 @@ func (n *Node) runDemo(ctx context.Context) error {
 			return nil
 		}
 	}
-	server := n.server.Load()
+	server := n.server.Load().Demo
 	sink, err := ingest.NewProducer(ctx, n.Env)
 	if err != nil {
 		return err
@@ -147,7 +147,7 @@ func (n *Node) runDemo(ctx context.Context) error {
 
 // holdChecker returns a function that reports whether one of the demo shop's orders is held. After a start, it waits up
 // to a minute for the tables, or the orders that were held before would ship. Without a verdict, the shop ships.
-func holdChecker(server *pipeline.Server) func(context.Context, string) bool {
+func holdChecker(server *demoshop.Feature) func(context.Context, string) bool {
 	waitUntil := time.Now().Add(time.Minute)
 	return func(ctx context.Context, id string) bool {
 		for {

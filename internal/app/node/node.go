@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
 	"weir/configs"
+	"weir/internal/app/core"
 	"weir/internal/app/env"
 	"weir/internal/app/httpserver"
 	"weir/internal/app/pipeline"
@@ -34,7 +35,7 @@ type Node struct {
 
 	virtual broker.Network // nil: real sockets, in real time
 	parts   *stages
-	shared  pipeline.Deps // filled in as the parts start
+	shared  core.Deps // filled in as the parts start
 
 	processes, serves bool                            // whether the groups, and a view server, run here
 	certificate       *httpserver.Certificate         // of the view server; nil: HTTP without TLS
@@ -46,7 +47,7 @@ type Node struct {
 // New returns a Node that hasn't started. Tests may give it a virtual network, and wrap its tasks to inject faults.
 func New(e *env.Env, virtual broker.Network, wrapTask supervisor.Wrapper) *Node {
 	n := &Node{Env: e, virtual: virtual, parts: newStages(e.Logger),
-		shared: pipeline.Deps{Version: e.Version, Logger: e.Logger, Registry: newRegistry(e.Version), WrapTask: wrapTask}}
+		shared: core.Deps{Version: e.Version, Logger: e.Logger, Registry: newRegistry(e.Version), WrapTask: wrapTask}}
 	if virtual != nil {
 		n.shared.DialProviders = virtual.DialContext
 	}
@@ -67,7 +68,7 @@ func newRegistry(version string) *prometheus.Registry {
 // checkout returns the service that answers checkouts, or nil until the view server has started.
 func (n *Node) checkout() *answers.Service {
 	if s := n.server.Load(); s != nil {
-		return s.Checkout
+		return s.Demo.Checkout
 	}
 	return nil
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"weir/configs"
+	"weir/internal/app/core"
 	"weir/internal/app/httpserver"
 	"weir/internal/app/pipeline"
 	"weir/internal/app/rebuild"
@@ -29,7 +30,7 @@ import (
 )
 
 // deps returns what the parts share, as far as it has been opened.
-func (n *Node) deps() pipeline.Deps {
+func (n *Node) deps() core.Deps {
 	deps := n.shared
 	deps.Demo, deps.DemoShop, deps.Profiles = n.runsDemo(), n.demo, httpserver.LocalProfiles(n.Env)
 	if deps.Warnings = n.Notices; n.Muted && !n.IsTrial {
@@ -190,10 +191,10 @@ func (n *Node) runProcessors(ctx context.Context) error {
 func (n *Node) runServer(ctx context.Context, ln net.Listener) error {
 	deps := n.deps()
 	deps.Reporter = n.reporter
-	if err := pipeline.ReadTeamBooks(ctx, &n.Config, &deps); err != nil {
+	if err := core.ReadTeamBooks(ctx, &n.Config, &deps); err != nil {
 		return cmp.Or(err, ln.Close())
 	}
-	s, err := pipeline.NewServer(&n.Config, deps, n.Version)
+	s, err := pipeline.NewServer(&n.Config, deps)
 	if err != nil {
 		return cmp.Or(err, ln.Close())
 	}

@@ -5,7 +5,7 @@ import (
 	"errors"
 
 	"weir/configs"
-	"weir/internal/app/pipeline"
+	"weir/internal/app/core"
 	stored "weir/internal/shops/settings"
 	"weir/views/books"
 )
@@ -14,10 +14,10 @@ import (
 // dashboard gets the key to their secrets.
 func (n *Node) followSettings(ctx context.Context) (err error) {
 	var key func() (string, error)
-	var keys pipeline.Keys
+	var keys core.Keys
 	if n.serves {
 		var problem error // not fatal here, because a weir without sign-in and secrets needs no key
-		if keys, problem = pipeline.OpenKeys(&n.Config, n.Logger); problem != nil {
+		if keys, problem = core.OpenKeys(&n.Config, n.Logger); problem != nil {
 			n.Logger.Warn("no key to stored secrets; fix that, and restart weir", "error", problem)
 		} else if keys.File != "" && !n.processes {
 			n.Logger.Info("using this server's own key; several view servers need the same access.secret_file",

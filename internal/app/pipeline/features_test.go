@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"weir/configs"
+	"weir/internal/app/core"
 )
 
 var rewrite = flag.Bool("rewrite", false, "write views/api/openapi.json again")
@@ -23,11 +24,11 @@ func wired(t *testing.T) *Server {
 		t.Fatal(err)
 	}
 	cfg.DataDir = t.TempDir()
-	s, err := NewServer(&cfg.Config, Deps{Logger: slog.New(slog.DiscardHandler)}, "1")
+	s, err := NewServer(&cfg.Config, core.Deps{Logger: slog.New(slog.DiscardHandler), Version: "1"})
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(s.parts.kafka.Close)
+	t.Cleanup(s.core.Kafka.Close)
 	return s
 }
 
@@ -52,7 +53,7 @@ func TestOpenAPIDoesNotDrift(t *testing.T) {
 }
 
 func TestEveryResponseDeclaresItsMasking(t *testing.T) {
-	undeclared := wired(t).parts.routes.Undeclared()
+	undeclared := wired(t).core.Routes.Undeclared()
 	for _, rawRecords := range []string{"GET /v1/dead-letters", "GET /v1/dead-letters/{partition}/{offset}"} {
 		if len(undeclared[rawRecords]) == 0 {
 			t.Errorf("%s shows raw records, so roles that see masks must be refused", rawRecords)

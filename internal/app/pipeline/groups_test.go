@@ -8,6 +8,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"weir/configs"
+	"weir/internal/app/core"
 	"weir/topology"
 	"weir/topology/engine"
 	"weir/topology/rule"
@@ -23,12 +24,12 @@ func TestEveryGroupIsWiredAsTheTableSays(t *testing.T) {
 		t.Fatal(err)
 	}
 	cfg := &loaded.Config
-	deps := Deps{Logger: slog.New(slog.DiscardHandler), Registry: prometheus.NewRegistry(),
+	deps := core.Deps{Logger: slog.New(slog.DiscardHandler), Registry: prometheus.NewRegistry(),
 		Rules: rule.NewCurrent(noRules)}
 	if !slices.Equal(cfg.Groups, topology.GroupSettings()) {
 		t.Errorf("default groups = %v, want %v", cfg.Groups, topology.GroupSettings())
 	}
-	set, err := deps.metrics(cfg)
+	set, err := deps.CurrentMetrics(cfg)
 	if err != nil {
 		t.Fatal(err)
 	}

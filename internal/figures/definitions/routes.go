@@ -205,14 +205,6 @@ func TakesYAML(description string, op route.Op) route.Op {
 	return op
 }
 
-// Tasks returns the task that follows a book, if it needs one.
-func Tasks(of rulebook.Subject, book Book) []route.Task {
-	if follower, ok := book.(*books.Follower); ok {
-		return []route.Task{{Name: of.String(), Run: follower.Run}}
-	}
-	return nil
-}
-
 // Problem converts an error from reading the book into an error response.
 func (b *Handlers[All, One]) Problem(err error) error {
 	return Problem(b.Server.Logger, err, Sent{Of: b.Of}, false)

@@ -8,14 +8,14 @@ import (
 	"log/slog"
 
 	"weir/configs"
+	"weir/internal/figures/definitions"
 	"weir/topology"
 	"weir/topology/metric"
 	"weir/topology/rulebook"
-	"weir/views/api"
 	"weir/views/books"
 )
 
-var _ api.Book = (*Follower)(nil)
+var _ definitions.Book = (*Follower)(nil)
 
 // Open loads the metrics file, which applies until a revision is published. It does not connect to Kafka.
 func Open(cfg *configs.Config, log *slog.Logger) (*books.Book, error) {

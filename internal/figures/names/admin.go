@@ -4,7 +4,7 @@ import (
 	"regexp"
 	"strings"
 
-	"weir/internal/shops/routes/settings"
+	"weir/internal/shops/connections"
 	"weir/topology/table"
 )
 
@@ -28,13 +28,11 @@ var (
 )
 
 // stores returns the connections by the label that their orders have.
-func (s *Routes) stores() map[string]settings.ProviderConnection {
-	stores := map[string]settings.ProviderConnection{}
-	if s.Connections != nil {
-		for _, c := range s.Connections.List().Connections {
-			if _, isStore := admins[c.Provider]; isStore {
-				stores[c.Store] = c
-			}
+func (s *Routes) stores() map[string]connections.ProviderConnection {
+	stores := map[string]connections.ProviderConnection{}
+	for _, c := range s.Connections() {
+		if _, isStore := admins[c.Provider]; isStore {
+			stores[c.Store] = c
 		}
 	}
 	return stores
@@ -42,7 +40,7 @@ func (s *Routes) stores() map[string]settings.ProviderConnection {
 
 // adminPage returns the page of an order or its customer, or nil. Any sender can name a store, so links only lead to
 // connected stores and to Shopify.
-func adminPage(o *table.Order, stores map[string]settings.ProviderConnection, ofCustomer bool) *AdminPage {
+func adminPage(o *table.Order, stores map[string]connections.ProviderConnection, ofCustomer bool) *AdminPage {
 	store := stores[o.Store]
 	if store.URL == "" && shopifySite.MatchString(o.Store) {
 		store.Provider, store.URL = "shopify", "https://"+o.Store

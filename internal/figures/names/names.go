@@ -9,10 +9,11 @@ import (
 	"sync"
 	"time"
 
+	"weir/internal/app/core"
 	"weir/internal/figures/facts"
 	"weir/internal/figures/facts/scan"
 	"weir/internal/figures/questions"
-	"weir/internal/shops/routes/settings"
+	"weir/internal/shops/connections"
 	"weir/topology/access"
 	"weir/topology/metric"
 	"weir/views/personal"
@@ -24,8 +25,13 @@ const order, customer = "order", "customer"
 // Routes serves the names.
 type Routes struct {
 	*route.Server
-	Facts       questions.OpenFacts  // nil: customers and archived orders have no names
-	Connections settings.Connections // may be nil
+	Facts       questions.OpenFacts // nil: customers and archived orders have no names
+	Connections func() []connections.ProviderConnection
+}
+
+// NewFeature returns the feature that looks up names, and links to the admins of the connected stores.
+func NewFeature(c *core.Server, stores func() []connections.ProviderConnection) route.Feature {
+	return (&Routes{Server: c.Routes, Facts: c.Tables.Facts.Source, Connections: stores}).Feature()
 }
 
 // Feature returns what the feature adds to a view server.

@@ -16,3 +16,12 @@ func (s *Routes) OpenFigures(ctx context.Context) (figures.Sources, func()) {
 	}
 	return sources, release
 }
+
+// OpenReader is like Open, for code that only knows a figures.Reader. Call release when you are done with it.
+func (s *Routes) OpenReader(ctx context.Context) (_ *figures.Reader, release func(), err error) {
+	r, err := s.Open(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	return r.Reader, r.Close, nil
+}

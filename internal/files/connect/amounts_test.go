@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-
-	"weir/views/api"
 )
 
 // order is the format string for an order record.
@@ -61,11 +59,11 @@ func TestUnitOfWholeAmounts(t *testing.T) {
 						`"currency":"EUR",%s}`+"\n", i, c.payment(total))
 				}
 			}
-			samples := []api.Sample{{Name: "sales", Topic: "sales", Text: orders.String()}}
+			samples := []Sample{{Name: "sales", Topic: "sales", Text: orders.String()}}
 			if c.payment != nil {
-				samples = append(samples, api.Sample{Name: "payments", Topic: "payments", Text: payments.String()})
+				samples = append(samples, Sample{Name: "payments", Topic: "payments", Text: payments.String()})
 			}
-			found := propose(t, api.ConnectRequest{Samples: samples})
+			found := propose(t, ConnectRequest{Samples: samples})
 			const question = "money: minor # 12995 is read as 129.95 EUR; if it is 12995.00 EUR, use major"
 			if isAsked := strings.Contains(found.Config, question); isAsked != (c.want == "") {
 				t.Errorf("config questions the unit: %v\n%s", isAsked, found.Config)
@@ -88,7 +86,7 @@ func TestYenAmountsRevealTheUnitOfEuros(t *testing.T) {
 			fmt.Fprintf(&text, order, "j", i, "JPY", yen+83*i, "")
 			fmt.Fprintf(&text, order, "k", i, "JPY", yen+84*i, "")
 		}
-		found := propose(t, api.ConnectRequest{Samples: []api.Sample{{Name: "sales", Topic: "sales", Text: text.String()}}})
+		found := propose(t, ConnectRequest{Samples: []Sample{{Name: "sales", Topic: "sales", Text: text.String()}}})
 		if !strings.Contains(string(found.Sources[0].Trial.Events[0]), `"`+want+`"`) || strings.Contains(found.Config, "#") {
 			t.Errorf("%s, want %s: %s", found.Sources[0].Trial.Events, want, found.Config)
 		}
@@ -98,7 +96,7 @@ func TestYenAmountsRevealTheUnitOfEuros(t *testing.T) {
 // weir reads all amounts in a record in the same unit. Prices in a different unit must be dropped, or they would be 100
 // times too low.
 func TestPricesInADifferentUnitAreDropped(t *testing.T) {
-	found := propose(t, api.ConnectRequest{Samples: []api.Sample{{Name: "sales", Topic: "sales", Text: `
+	found := propose(t, ConnectRequest{Samples: []Sample{{Name: "sales", Topic: "sales", Text: `
 		{"order_no":"o1","placed_at":"2026-01-31T09:15:02Z","currency":"EUR",
 			"total_cents":12995,"lines":[{"sku":"a","price":129.95}]}
 		{"order_no":"o2","placed_at":"2026-01-31T09:15:02Z","currency":"EUR",
@@ -111,7 +109,7 @@ func TestPricesInADifferentUnitAreDropped(t *testing.T) {
 
 // An "amount" inside a line item's unitPrice is the price, not the quantity.
 func TestLinePriceIsNotMistakenForQuantity(t *testing.T) {
-	found := propose(t, api.ConnectRequest{Samples: []api.Sample{{Name: "sales", Topic: "sales", Text: `{"order_no":"o1",
+	found := propose(t, ConnectRequest{Samples: []Sample{{Name: "sales", Topic: "sales", Text: `{"order_no":"o1",
 		"placed_at":"2026-01-31T09:15:02Z","currency":"EUR","total":"49.98",
 		"lines":[{"sku":"a","unitPrice":{"amount":"49.98"}}]}`}}})
 	if event := string(found.Sources[0].Trial.Events[0]); !strings.Contains(event, `"quantity":1,"price":"49.98"`) {
@@ -132,13 +130,13 @@ func TestWholeAmountsInCanonicalFormatAreQuestioned(t *testing.T) {
 			fmt.Fprintf(&orders, `{"id":"e%d","type":"order.created","time":"2026-01-31T09:15:02Z","order_id":"o%[1]d",`+
 				`"currency":"EUR","total":12995}`+"\n", i)
 		}
-		samples := []api.Sample{{Name: "orders", Topic: "orders", Text: orders.String()}}
+		samples := []Sample{{Name: "orders", Topic: "orders", Text: orders.String()}}
 		if payment != "" {
-			samples = append(samples, api.Sample{Name: "payments", Topic: "payments", Text: fmt.Sprintf(
+			samples = append(samples, Sample{Name: "payments", Topic: "payments", Text: fmt.Sprintf(
 				`{"id":"p","type":"payment.captured","time":"2026-01-31T09:15:02Z","order_id":"o1","currency":"EUR",
 				"amount":%s}`, payment)})
 		}
-		if found := propose(t, api.ConnectRequest{Samples: samples}); !strings.Contains(found.Config, want) {
+		if found := propose(t, ConnectRequest{Samples: samples}); !strings.Contains(found.Config, want) {
 			t.Errorf("payment of %s: %s", payment, found.Config)
 		}
 	}

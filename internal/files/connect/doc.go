@@ -11,5 +11,6 @@
 //	topics.go   samples a cluster's topics
 //	past.go     runs the mappings on a topic's recent history
 //	command.go  what `weir connect` reads from a cluster and writes to a file
-//	serve.go    implements api.Connector for the view server
+//	serve.go    implements Connector for the view server
+//	routes.go   the feature and its routes
 package connect

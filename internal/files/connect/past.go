@@ -17,7 +17,6 @@ import (
 	"weir/topology/client"
 	"weir/topology/event"
 	"weir/topology/event/jsonfile"
-	"weir/views/api"
 )
 
 // Limits for a trial on the topics' history.
@@ -27,8 +26,8 @@ const (
 	maxLatest   = 5 // number of recent events to show
 )
 
-// Past implements api.Connector.
-func (s *Server) Past(ctx context.Context, r api.PastRequest) (*api.PastTrial, error) {
+// Past implements Connector.
+func (s *Server) Past(ctx context.Context, r PastRequest) (*PastTrial, error) {
 	began := time.Now()
 	p, err := s.proposal(ctx, r.ConnectRequest)
 	if err != nil {
@@ -108,7 +107,7 @@ func (c *Cluster) since(ctx context.Context, topic string, in format, since time
 
 // past accumulates the results of running the mappings on the topics' history.
 type past struct {
-	api.PastTrial
+	PastTrial
 	tally   Tally
 	event   event.Event
 	known   knownEvents
@@ -120,8 +119,8 @@ type past struct {
 }
 
 func newPast() *past {
-	return &past{PastTrial: api.PastTrial{Whole: true, Types: map[string]int{}, Refusals: []api.RefusedKind{},
-		Totals: []api.CurrencyTotal{}, Minutes: []api.MinuteOrders{}, Latest: []api.LatestEvent{}},
+	return &past{PastTrial: PastTrial{Whole: true, Types: map[string]int{}, Refusals: []RefusedKind{},
+		Totals: []CurrencyTotal{}, Minutes: []MinuteOrders{}, Latest: []LatestEvent{}},
 		tally: NewTally(), known: knownEvents{}, orders: map[string]bool{}, paid: map[string]int{},
 		money: map[string]int64{}, minutes: map[int64]int{}, reasons: map[string]int{}}
 }
@@ -181,11 +180,11 @@ func (p *past) count(arrived time.Time) {
 	case e.Type.IsPayment():
 		p.paid[e.OrderID]++
 	}
-	shown := api.LatestEvent{Arrived: arrived, Type: e.Type.String(), OrderID: strings.Clone(e.OrderID)}
+	shown := LatestEvent{Arrived: arrived, Type: e.Type.String(), OrderID: strings.Clone(e.OrderID)}
 	if e.HasAmount {
 		shown.Amount = event.FormatMoney(e.AmountMinor, e.Currency)
 	}
-	at, _ := slices.BinarySearchFunc(p.Latest, arrived, func(l api.LatestEvent, t time.Time) int {
+	at, _ := slices.BinarySearchFunc(p.Latest, arrived, func(l LatestEvent, t time.Time) int {
 		return t.Compare(l.Arrived) // newest first
 	})
 	if at < maxLatest {
@@ -199,7 +198,7 @@ func (p *past) refuse(cause error, record []byte, by *configs.Input) {
 	if isFirst {
 		p.reasons[kind] = len(p.Refusals)
 		reason, detail, fix := ingest.Explain(cause)
-		p.Refusals = append(p.Refusals, api.RefusedKind{RefusedRecord: refused(reason, detail, fix, record)})
+		p.Refusals = append(p.Refusals, RefusedKind{RefusedRecord: refused(reason, detail, fix, record)})
 	}
 	p.Refusals[p.reasons[kind]].Count++
 }
@@ -215,10 +214,10 @@ func (p *past) finish() {
 	for _, currency := range slices.Sorted(maps.Keys(p.money)) {
 		exponent, _ := event.Exponent(currency)
 		amount := string(event.AppendMajor(nil, p.money[currency], exponent))
-		p.Totals = append(p.Totals, api.CurrencyTotal{Currency: currency, Amount: amount})
+		p.Totals = append(p.Totals, CurrencyTotal{Currency: currency, Amount: amount})
 	}
 	for _, minute := range slices.Sorted(maps.Keys(p.minutes)) {
-		p.Minutes = append(p.Minutes, api.MinuteOrders{Start: minute, Orders: p.minutes[minute]})
+		p.Minutes = append(p.Minutes, MinuteOrders{Start: minute, Orders: p.minutes[minute]})
 	}
-	slices.SortStableFunc(p.Refusals, func(a, b api.RefusedKind) int { return cmp.Compare(b.Count, a.Count) })
+	slices.SortStableFunc(p.Refusals, func(a, b RefusedKind) int { return cmp.Compare(b.Count, a.Count) })
 }

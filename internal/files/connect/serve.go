@@ -17,10 +17,9 @@ import (
 	"weir/topology/event/jsonfile"
 	"weir/topology/metric"
 	"weir/topology/rule"
-	"weir/views/api"
 )
 
-var _ api.Connector = (*Server)(nil)
+var _ Connector = (*Server)(nil)
 
 // Limits on the samples that the view server handles.
 const (
@@ -31,7 +30,7 @@ const (
 	shownBytes     = 500 // per rejected record
 )
 
-// Server implements api.Connector for the view server. Rules and Metrics return the current definitions, or nil if
+// Server implements Connector for the view server. Rules and Metrics return the current definitions, or nil if
 // there are none.
 type Server struct {
 	Cluster
@@ -39,7 +38,7 @@ type Server struct {
 	Metrics func() []byte // as YAML
 }
 
-// Topics implements api.Connector.
+// Topics implements Connector.
 func (s *Server) Topics(ctx context.Context, all bool) ([]string, error) {
 	if all {
 		return s.Cluster.Topics(ctx)
@@ -52,10 +51,10 @@ func (s *Server) Topics(ctx context.Context, all bool) ([]string, error) {
 	return topics, err
 }
 
-// Sample implements api.Connector.
-func (s *Server) Sample(ctx context.Context, topics []string) ([]api.Sample, error) {
+// Sample implements Connector.
+func (s *Server) Sample(ctx context.Context, topics []string) ([]Sample, error) {
 	samples, err := s.Read(ctx, topics, sampledRecords)
-	out := []api.Sample{}
+	out := []Sample{}
 	for _, one := range samples {
 		var text strings.Builder
 		for _, r := range one.Records {
@@ -64,14 +63,14 @@ func (s *Server) Sample(ctx context.Context, topics []string) ([]api.Sample, err
 				text.WriteByte('\n')
 			}
 		}
-		out = append(out, api.Sample{Name: one.Name, Topic: one.Topic,
+		out = append(out, Sample{Name: one.Name, Topic: one.Topic,
 			Text: strings.ToValidUTF8(text.String(), "�"), HasLocalTimes: one.HasLocalTimes})
 	}
 	return out, err
 }
 
-// Propose implements api.Connector.
-func (s *Server) Propose(ctx context.Context, r api.ConnectRequest) (*api.Connection, error) {
+// Propose implements Connector.
+func (s *Server) Propose(ctx context.Context, r ConnectRequest) (*Connection, error) {
 	p, err := s.proposal(ctx, r)
 	if err != nil {
 		return nil, err
@@ -79,7 +78,7 @@ func (s *Server) Propose(ctx context.Context, r api.ConnectRequest) (*api.Connec
 	return s.tryProposal(p)
 }
 
-func (s *Server) proposal(ctx context.Context, r api.ConnectRequest) (*Proposal, error) {
+func (s *Server) proposal(ctx context.Context, r ConnectRequest) (*Proposal, error) {
 	currency := r.Currency
 	if currency != "" {
 		code, err := event.ParseConstant("currency", currency)
@@ -114,14 +113,14 @@ func (s *Samples) read(ctx context.Context, text string) error {
 }
 
 // tryProposal runs the proposed configuration on the samples, and describes the result.
-func (s *Server) tryProposal(p *Proposal) (*api.Connection, error) {
+func (s *Server) tryProposal(p *Proposal) (*Connection, error) {
 	cfg := p.Trial(s.Config)
 	inputs, err := cfg.Inputs()
 	if err != nil {
 		return nil, huma.Error422UnprocessableEntity(err.Error())
 	}
 	sources := ingest.NewSources(cfg, inputs)
-	out := &api.Connection{Sources: []api.ConnectedSource{}}
+	out := &Connection{Sources: []ConnectedSource{}}
 	supply := NewSupply()
 	for i := range p.Looks {
 		look := &p.Looks[i]
@@ -144,32 +143,32 @@ func (s *Server) tryProposal(p *Proposal) (*api.Connection, error) {
 	return out, err
 }
 
-func (s *Server) coverage(supply *Supply) (rules, metrics api.Coverage, err error) {
-	rules.Blind, metrics.Blind = []api.BlindDefinition{}, []api.BlindDefinition{}
+func (s *Server) coverage(supply *Supply) (rules, metrics Coverage, err error) {
+	rules.Blind, metrics.Blind = []BlindDefinition{}, []BlindDefinition{}
 	if set := s.Rules(); set != nil {
-		rules = api.Coverage{Total: len(set.Rules()), Blind: blindList(supply.BlindRules(set))}
+		rules = Coverage{Total: len(set.Rules()), Blind: blindList(supply.BlindRules(set))}
 	}
 	if text := s.Metrics(); text != nil {
 		d, err := metric.ParseUntrusted("metrics", text)
 		if err != nil {
 			return rules, metrics, err
 		}
-		metrics = api.Coverage{Total: len(d.Metrics), Blind: blindList(supply.BlindMetrics(d))}
+		metrics = Coverage{Total: len(d.Metrics), Blind: blindList(supply.BlindMetrics(d))}
 	}
 	return rules, metrics, nil
 }
 
-func blindList(blind map[string][]string) []api.BlindDefinition {
-	list := []api.BlindDefinition{}
+func blindList(blind map[string][]string) []BlindDefinition {
+	list := []BlindDefinition{}
 	for _, id := range slices.Sorted(maps.Keys(blind)) {
-		list = append(list, api.BlindDefinition{ID: id, Missing: blind[id]})
+		list = append(list, BlindDefinition{ID: id, Missing: blind[id]})
 	}
 	return list
 }
 
-func describe(look *Look, t *Trial) api.ConnectedSource {
-	out := api.ConnectedSource{Name: look.Name, Topic: look.Topic, Preset: look.Provider, Fields: []api.MappedField{},
-		Columns: []api.RecordColumn{}, Ignored: []string{}, Assumed: []string{}}
+func describe(look *Look, t *Trial) ConnectedSource {
+	out := ConnectedSource{Name: look.Name, Topic: look.Topic, Preset: look.Provider, Fields: []MappedField{},
+		Columns: []RecordColumn{}, Ignored: []string{}, Assumed: []string{}}
 	if look.Omitted != nil {
 		out.Problem = look.Omitted.Error()
 	}
@@ -180,12 +179,12 @@ func describe(look *Look, t *Trial) api.ConnectedSource {
 			out.Mapping = &shape.Mapping
 		}
 		for _, c := range shape.Columns {
-			out.Columns = append(out.Columns, api.RecordColumn(c))
+			out.Columns = append(out.Columns, RecordColumn(c))
 		}
 	}
 	out.Fields = append(out.Fields, fieldsOf(look, t)...)
-	out.Trial = api.MappingTrial{Taken: t.Taken, Ignored: t.Ignored, Refused: t.Refused, Types: map[string]int{},
-		Events: append([]json.RawMessage{}, t.Events...), Refusals: []api.RefusedRecord{}, Unread: []string{}}
+	out.Trial = MappingTrial{Taken: t.Taken, Ignored: t.Ignored, Refused: t.Refused, Types: map[string]int{},
+		Events: append([]json.RawMessage{}, t.Events...), Refusals: []RefusedRecord{}, Unread: []string{}}
 	maps.Copy(out.Trial.Types, t.Types)
 	for _, r := range t.Refusals {
 		out.Trial.Refusals = append(out.Trial.Refusals, refused(r.Reason, r.Detail, r.Fix, r.Record))
@@ -198,8 +197,8 @@ func describe(look *Look, t *Trial) api.ConnectedSource {
 	return out
 }
 
-func refused(reason event.Reason, detail, fix string, record []byte) api.RefusedRecord {
-	return api.RefusedRecord{Reason: reason, Detail: detail, WhatToDo: fix,
+func refused(reason event.Reason, detail, fix string, record []byte) RefusedRecord {
+	return RefusedRecord{Reason: reason, Detail: detail, WhatToDo: fix,
 		Record: strings.ToValidUTF8(string(record[:min(len(record), shownBytes)]), "�")}
 }
 
@@ -224,10 +223,10 @@ func flat(m *event.Mapping) *event.Mapping {
 
 // fieldsOf lists the fields that the samples' events can have, with the source and an example if they are
 // mapped.
-func fieldsOf(look *Look, t *Trial) (fields []api.MappedField) {
+func fieldsOf(look *Look, t *Trial) (fields []MappedField) {
 	if look.Shape == nil || look.Shape.Preset != "" {
 		for _, name := range slices.Sorted(maps.Keys(t.Examples)) {
-			fields = append(fields, api.MappedField{Name: name, Source: name, Sure: 1, Example: t.Examples[name]})
+			fields = append(fields, MappedField{Name: name, Source: name, Sure: 1, Example: t.Examples[name]})
 		}
 		return fields
 	}
@@ -239,7 +238,7 @@ func fieldsOf(look *Look, t *Trial) (fields []api.MappedField) {
 		}
 	}
 	for _, name := range possible(mapping, t) {
-		fields = append(fields, api.MappedField{Name: name, Source: mapping.Fields[name], Sure: sure[name],
+		fields = append(fields, MappedField{Name: name, Source: mapping.Fields[name], Sure: sure[name],
 			Example: cmp.Or(t.Examples[name], mapping.Constants[name])})
 	}
 	return fields

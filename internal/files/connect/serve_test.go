@@ -20,7 +20,6 @@ import (
 	"weir/internal/dev/testkit/ruletest"
 	"weir/topology/event"
 	"weir/topology/rule"
-	"weir/views/api"
 )
 
 const checkout = `{"type":"OrderPlaced","order_no":"A-1","created":1773325921,"buyer":{"id":"b1"},"total_cents":41280,"cur":"EUR"}
@@ -29,7 +28,7 @@ const checkout = `{"type":"OrderPlaced","order_no":"A-1","created":1773325921,"b
 {"type":"OrderPlaced","order_no":"A-3","created":"soon","total_cents":1,"cur":"EUR"}
 `
 
-func propose(t *testing.T, r api.ConnectRequest) *api.Connection {
+func propose(t *testing.T, r ConnectRequest) *Connection {
 	t.Helper()
 	loaded, err := configs.Load(configs.Sourced{})
 	if err != nil {
@@ -51,16 +50,16 @@ func propose(t *testing.T, r api.ConnectRequest) *api.Connection {
 	return c
 }
 
-func lacks(c api.Coverage, id string) []string {
-	if i := slices.IndexFunc(c.Blind, func(b api.BlindDefinition) bool { return b.ID == id }); i >= 0 {
+func lacks(c Coverage, id string) []string {
+	if i := slices.IndexFunc(c.Blind, func(b BlindDefinition) bool { return b.ID == id }); i >= 0 {
 		return c.Blind[i].Missing
 	}
 	return nil
 }
 
 func TestPropose(t *testing.T) {
-	sample := api.Sample{Name: "checkout", Topic: "checkout", Text: checkout}
-	c := propose(t, api.ConnectRequest{Samples: []api.Sample{sample}})
+	sample := Sample{Name: "checkout", Topic: "checkout", Text: checkout}
+	c := propose(t, ConnectRequest{Samples: []Sample{sample}})
 	found := c.Sources[0]
 	if tried := found.Trial; tried.Taken != 2 || tried.Ignored != 1 || tried.Refused != 1 || tried.Refusals[0].Reason != "bad_time" ||
 		!strings.Contains(string(tried.Events[0]), `"total":"412.80"`) {
@@ -75,7 +74,7 @@ func TestPropose(t *testing.T) {
 
 	// The user corrects the proposed mapping.
 	found.Mapping.Fields["country"], found.Mapping.Fields["customer_id"] = "cur", ""
-	changed := api.ConnectRequest{Samples: []api.Sample{sample}, Mappings: []event.Mapping{*found.Mapping}}
+	changed := ConnectRequest{Samples: []Sample{sample}, Mappings: []event.Mapping{*found.Mapping}}
 	c = propose(t, changed)
 	if c.Sources[0].Trial.Taken != 2 || lacks(c.Metrics, "customers") == nil || !strings.Contains(c.Config, "country: cur") {
 		t.Errorf("%+v\n%s", c.Sources[0].Trial, c.Config)
@@ -103,7 +102,7 @@ func TestOnlyRulesThatCannotFireAreBlind(t *testing.T) {
 	s := &Server{Cluster: Cluster{Config: &loaded.Config}, Rules: func() *rule.Set { return set },
 		Metrics: func() []byte { return nil }}
 	const when = `"time":"2026-03-12T14:32:01Z","currency":"EUR",`
-	c, err := s.Propose(t.Context(), api.ConnectRequest{Samples: []api.Sample{
+	c, err := s.Propose(t.Context(), ConnectRequest{Samples: []Sample{
 		{Name: "a", Topic: "a",
 			Text: `{"id":"1","type":"order.created",` + when + `"order_id":"o-1","customer_id":"c","total":"9.50"}`},
 		{Name: "b", Topic: "b",
@@ -118,7 +117,7 @@ func TestOnlyRulesThatCannotFireAreBlind(t *testing.T) {
 }
 
 func TestProposeOmitsUnrecognizedSamples(t *testing.T) {
-	c := propose(t, api.ConnectRequest{Samples: []api.Sample{{Name: "log", Text: `{"level":"info"}`}, {Name: "empty"}, {Name: "image", Text: "\x89PNG"}}})
+	c := propose(t, ConnectRequest{Samples: []Sample{{Name: "log", Text: `{"level":"info"}`}, {Name: "empty"}, {Name: "image", Text: "\x89PNG"}}})
 	for _, s := range c.Sources {
 		if s.Problem == "" || s.Trial.Taken > 0 {
 			t.Errorf("%+v", s)
@@ -131,9 +130,9 @@ func TestProposeOmitsUnrecognizedSamples(t *testing.T) {
 
 // Records printed by `kcat -J` include their topic, and their key can be used in a mapping.
 func TestProposeAcceptsKcatOutput(t *testing.T) {
-	c := propose(t, api.ConnectRequest{Samples: []api.Sample{{Name: "pasted", Text: `{"topic":"billing","partition":0,"offset":7,"key":"k",
+	c := propose(t, ConnectRequest{Samples: []Sample{{Name: "pasted", Text: `{"topic":"billing","partition":0,"offset":7,"key":"k",
 		"payload":"{\"type\":\"payment.captured\",\"order_no\":\"A-1\",\"created\":1773325921,\"amount\":\"1.50\",\"currency\":\"EUR\"}"}`}}})
-	if s := c.Sources[0]; s.Topic != "billing" || s.Trial.Taken != 1 || !slices.ContainsFunc(s.Columns, func(c api.RecordColumn) bool { return c.Path == "$key" }) {
+	if s := c.Sources[0]; s.Topic != "billing" || s.Trial.Taken != 1 || !slices.ContainsFunc(s.Columns, func(c RecordColumn) bool { return c.Path == "$key" }) {
 		t.Errorf("%+v", s)
 	}
 }
@@ -188,15 +187,15 @@ func TestTrialsUseTheMappingTimeZone(t *testing.T) {
 			Fields: map[string]string{"id": "id", "order_id": "id", "time": "at"}}
 		for zone, want := range map[string]string{"": "T09:15:02", "UTC": "T09:15:02", "Europe/Berlin": "T08:15:02"} {
 			mapping.TimeZone = zone
-			c, err := s.Propose(t.Context(), api.ConnectRequest{Samples: samples, Mappings: []event.Mapping{mapping}})
+			c, err := s.Propose(t.Context(), ConnectRequest{Samples: samples, Mappings: []event.Mapping{mapping}})
 			if err != nil || c.Sources[0].Trial.Taken != 1 || !strings.Contains(string(c.Sources[0].Trial.Events[0]), want) {
 				t.Errorf("%s in %s: %+v %v", topic, zone, c, err)
 			}
 		}
 		for _, zone := range []string{"", "Europe/Berlin"} {
 			mapping.TimeZone = zone
-			past, err := s.Past(t.Context(), api.PastRequest{Since: time.Now().Add(-time.Hour),
-				ConnectRequest: api.ConnectRequest{Samples: samples, Mappings: []event.Mapping{mapping}}})
+			past, err := s.Past(t.Context(), PastRequest{Since: time.Now().Add(-time.Hour),
+				ConnectRequest: ConnectRequest{Samples: samples, Mappings: []event.Mapping{mapping}}})
 			if err != nil || past.Understood != 1 {
 				t.Errorf("%s in zone %q: %+v %v", topic, zone, past, err)
 			}

@@ -5,6 +5,7 @@
 // what the partitions of the orders group have undone, and sends the missing ones. So a crash, a rebuilt table, added
 // partitions and a restore all end in the same way.
 //
+//	feature.go  the feature and its tasks
 //	entry.go    the stored form of an import, and which ones to drop
 //	store.go    this server's copy of the topic
 //	service.go  lists, saves and requests to undo

@@ -8,16 +8,17 @@ import (
 	"time"
 
 	"weir/configs"
+	"weir/internal/figures/definitions"
 	"weir/topology/rule"
 	"weir/topology/table"
-	"weir/views/api"
+	"weir/views/authoring"
 	"weir/views/backtest"
 	"weir/views/jobs"
 	"weir/views/panics"
 	"weir/views/query"
 )
 
-var _ api.Backtests = (*Backtests)(nil)
+var _ authoring.Backtests = (*Backtests)(nil)
 
 // Bounds of what backtests may take of a view server.
 const (
@@ -37,22 +38,22 @@ type Backtests struct {
 
 	cfg   *configs.Config
 	rules *Follower
-	jobs  *jobs.Pool[api.Backtest]
+	jobs  *jobs.Pool[authoring.Backtest]
 }
 
 // NewBacktests runs none yet.
 func NewBacktests(cfg *configs.Config, rules *Follower, log *slog.Logger) *Backtests {
-	return &Backtests{cfg: cfg, rules: rules, jobs: jobs.NewPool[api.Backtest](panics.Backtest, maxBacktests, log)}
+	return &Backtests{cfg: cfg, rules: rules, jobs: jobs.NewPool[authoring.Backtest](panics.Backtest, maxBacktests, log)}
 }
 
 // Close cancels what runs and waits for it.
 func (b *Backtests) Close() { b.jobs.Close() }
 
-// Start implements api.Backtests.
-func (b *Backtests) Start(_ context.Context, r api.BacktestRequest) (api.Backtest, error) {
+// Start implements authoring.Backtests.
+func (b *Backtests) Start(_ context.Context, r authoring.BacktestRequest) (authoring.Backtest, error) {
 	o, err := BacktestOptions(b.cfg)
 	if err != nil {
-		return api.Backtest{}, err
+		return authoring.Backtest{}, err
 	}
 	if b.Shop != nil {
 		shop := b.Shop()
@@ -69,33 +70,33 @@ func (b *Backtests) Start(_ context.Context, r api.BacktestRequest) (api.Backtes
 	book, _ := b.rules.InForce()
 	current, err := book.Parse()
 	if err != nil {
-		return api.Backtest{}, err
+		return authoring.Backtest{}, err
 	}
 	if err := compileRequest(&o, current, r); err != nil {
-		return api.Backtest{}, err
+		return authoring.Backtest{}, err
 	}
 	o.Set.UseLists(b.rules.lists)
 	o.Against.UseLists(b.rules.lists)
-	job, err := b.jobs.Start(r.Client, b.cfg.Serve.BacktestsPerClient, api.Backtest{Revision: book.Revision},
-		func(ctx context.Context, update func(func(*api.Backtest))) error { return b.play(ctx, o, update) })
+	job, err := b.jobs.Start(r.Client, b.cfg.Serve.BacktestsPerClient, authoring.Backtest{Revision: book.Revision},
+		func(ctx context.Context, update func(func(*authoring.Backtest))) error { return b.play(ctx, o, update) })
 	switch {
 	case errors.Is(err, jobs.ErrBusyClient):
-		return api.Backtest{}, api.ErrBusyClient
+		return authoring.Backtest{}, authoring.ErrBusyClient
 	case err != nil:
-		return api.Backtest{}, api.ErrBusy
+		return authoring.Backtest{}, authoring.ErrBusy
 	}
 	return describeBacktest(job, true)
 }
 
 // compileRequest makes the rules that a request is about.
-func compileRequest(o *backtest.Options, current *rule.Document, r api.BacktestRequest) (err error) {
+func compileRequest(o *backtest.Options, current *rule.Document, r authoring.BacktestRequest) (err error) {
 	if r.Sweep != nil {
 		r.Sweep.Configure(o, time.Now())
 		return nil
 	}
 	tried, over := current, current
 	if r.YAML != "" {
-		if over, err = rule.Parse(api.SentRules, []byte(r.YAML)); err != nil {
+		if over, err = rule.Parse(definitions.SentRules, []byte(r.YAML)); err != nil {
 			return err
 		}
 		if r.States != "" {
@@ -118,7 +119,7 @@ func compileRequest(o *backtest.Options, current *rule.Document, r api.BacktestR
 		alone.Rules = over.Rules
 		tried = &alone
 	} else {
-		tried = tried.Merge(&rule.Document{Name: api.SentRules, Rules: over.Rules})
+		tried = tried.Merge(&rule.Document{Name: definitions.SentRules, Rules: over.Rules})
 		if o.Against, err = rule.Compile(current); err != nil {
 			return err
 		}
@@ -128,7 +129,7 @@ func compileRequest(o *backtest.Options, current *rule.Document, r api.BacktestR
 }
 
 // play runs a backtest. If it is cancelled, the job keeps the report of the events so far.
-func (b *Backtests) play(ctx context.Context, o backtest.Options, update func(func(*api.Backtest))) error {
+func (b *Backtests) play(ctx context.Context, o backtest.Options, update func(func(*authoring.Backtest))) error {
 	h, err := OpenHistory(ctx, b.cfg, &o)
 	if err != nil {
 		return err
@@ -142,8 +143,8 @@ func (b *Backtests) play(ctx context.Context, o backtest.Options, update func(fu
 			return row.GetLabels()
 		}
 	}
-	update(func(job *api.Backtest) { job.Total = h.Total() })
-	o.Progress = func(done int64) { update(func(job *api.Backtest) { job.Events = done }) }
+	update(func(job *authoring.Backtest) { job.Total = h.Total() })
+	o.Progress = func(done int64) { update(func(job *authoring.Backtest) { job.Events = done }) }
 	report, err := backtest.Run(ctx, o)
 	if err != nil {
 		return err
@@ -151,24 +152,28 @@ func (b *Backtests) play(ctx context.Context, o backtest.Options, update func(fu
 	if unread != nil {
 		report.Warnings = append(report.Warnings, LabelsMissing(unread))
 	}
-	update(func(job *api.Backtest) { job.Events, job.Report, job.Partial = report.Events, report, report.Partial })
+	update(func(job *authoring.Backtest) {
+		job.Events, job.Report, job.Partial = report.Events, report, report.Partial
+	})
 	if report.Partial == backtest.Cancelled {
 		return ctx.Err()
 	}
 	return nil
 }
 
-// Get implements api.Backtests.
-func (b *Backtests) Get(id string) (api.Backtest, error) { return describeBacktest(b.jobs.Get(id)) }
+// Get implements authoring.Backtests.
+func (b *Backtests) Get(id string) (authoring.Backtest, error) {
+	return describeBacktest(b.jobs.Get(id))
+}
 
-// Cancel implements api.Backtests.
-func (b *Backtests) Cancel(id string) (api.Backtest, error) {
+// Cancel implements authoring.Backtests.
+func (b *Backtests) Cancel(id string) (authoring.Backtest, error) {
 	return describeBacktest(b.jobs.Cancel(id))
 }
 
-func describeBacktest(job jobs.Job[api.Backtest], found bool) (api.Backtest, error) {
+func describeBacktest(job jobs.Job[authoring.Backtest], found bool) (authoring.Backtest, error) {
 	if !found {
-		return api.Backtest{}, api.ErrNoBacktest
+		return authoring.Backtest{}, authoring.ErrNoBacktest
 	}
 	b := job.Value
 	b.ID, b.State, b.Started, b.Ended, b.Problem = job.ID, job.State, job.Started, job.Ended, job.Problem

@@ -6,14 +6,14 @@ import (
 	"slices"
 
 	"weir/configs"
+	"weir/internal/figures/definitions"
 	"weir/topology/rule"
 	"weir/topology/rulebook"
-	"weir/views/api"
 	"weir/views/books"
 	"weir/views/webhook"
 )
 
-var _ api.RuleBook = (*Follower)(nil)
+var _ definitions.RuleBook = (*Follower)(nil)
 
 // Follower keeps the compiled rules up to date with the latest revision.
 type Follower struct {

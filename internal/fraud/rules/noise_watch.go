@@ -14,7 +14,7 @@ import (
 	"weir/topology/retry"
 	"weir/topology/rule"
 	"weir/views"
-	"weir/views/api"
+	"weir/views/authoring"
 	"weir/views/dataset"
 )
 
@@ -37,7 +37,7 @@ type NoiseWatch struct {
 }
 
 type noiseResult struct {
-	found map[string]*api.RuleNoise // by the rule's YAML, so that an edit ends its notice at once
+	found map[string]*authoring.RuleNoise // by the rule's YAML, so that an edit ends its notice at once
 
 	set            *rule.Set
 	events, labels int64
@@ -65,7 +65,7 @@ func (w *NoiseWatch) due() *noiseResult {
 }
 
 // Annotate adds the latest result to the rules, and starts a new check if one is due. It doesn't wait.
-func (w *NoiseWatch) Annotate(all *api.Rules) {
+func (w *NoiseWatch) Annotate(all *authoring.Rules) {
 	if all.CheckingNoise = w.due() != nil; all.CheckingNoise {
 		select {
 		case w.wanted <- struct{}{}:
@@ -105,7 +105,7 @@ func (w *NoiseWatch) Run(ctx context.Context) error {
 	}
 }
 
-func (w *NoiseWatch) check(ctx context.Context) (map[string]*api.RuleNoise, error) {
+func (w *NoiseWatch) check(ctx context.Context) (map[string]*authoring.RuleNoise, error) {
 	ctx, cancel := context.WithTimeout(ctx, noiseWithin)
 	defer cancel()
 	book, _ := w.book.InForce()

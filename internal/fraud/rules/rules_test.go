@@ -17,11 +17,12 @@ import (
 
 	"weir/configs"
 	"weir/internal/dev/testkit/tier"
+	"weir/internal/figures/definitions"
 	"weir/topology/broker"
 	"weir/topology/client"
 	"weir/topology/rule"
 	"weir/topology/rulebook"
-	"weir/views/api"
+	"weir/views/authoring"
 	"weir/views/books"
 	"weir/views/webhook"
 )
@@ -99,7 +100,7 @@ func (o *office) follow(t *testing.T) *Follower {
 }
 
 // put lays a document over the newest rules.
-func put(t *testing.T, f *Follower, c api.RuleChange, yaml string) error {
+func put(t *testing.T, f *Follower, c books.RuleChange, yaml string) error {
 	t.Helper()
 	over, err := rule.Parse("test", []byte(yaml))
 	if err != nil {
@@ -113,7 +114,7 @@ func put(t *testing.T, f *Follower, c api.RuleChange, yaml string) error {
 	)
 }
 
-func move(t *testing.T, f *Follower, c api.RuleChange, id string, state rule.State) error {
+func move(t *testing.T, f *Follower, c books.RuleChange, id string, state rule.State) error {
 	t.Helper()
 	return f.Change(
 		t.Context(),
@@ -132,11 +133,11 @@ func TestARuleIsInForceOnEveryInstance(t *testing.T) {
 		o.topics(t)
 		second := o.follow(t)
 		very := "rules:\n  - id: big\n    title: A very big order\n    reason: it is big\n    when: total > 500.00\n"
-		if err := put(t, second, api.RuleChange{Author: "ann", On: 0}, very); err != nil {
+		if err := put(t, second, books.RuleChange{Author: "ann", On: 0}, very); err != nil {
 			t.Fatal(err)
 		}
 		book, set := second.InForce()
-		rules := api.DescribeRules(book, set, "")
+		rules := authoring.DescribeRules(book, set, "")
 		if r := rules.Rules[0]; rules.Revision != 1 || r.ID != "big" || r.Version != 2 || r.Author != "ann" || r.State != "live" || r.Title != "A very big order" {
 			t.Errorf("%+v", rules)
 		}
@@ -179,7 +180,7 @@ func TestRulesThatDoNotCompileHereLeaveTheOthersInForce(t *testing.T) {
 		o := newOffice(t)
 		o.topics(t)
 		f := o.follow(t)
-		if err := move(t, f, api.RuleChange{Author: "ann", On: -1}, "unpaid", rule.Live); err != nil {
+		if err := move(t, f, books.RuleChange{Author: "ann", On: -1}, "unpaid", rule.Live); err != nil {
 			t.Fatal(err)
 		}
 		book, err := f.Book.Newest(t.Context())
@@ -229,7 +230,7 @@ func TestChangesAtOnce(t *testing.T) {
 		wg.Go(func() {
 			id := fmt.Sprint("rule_", n)
 			text := fmt.Sprintf("rules:\n  - id: %s\n    title: x\n    reason: y\n    when: total > %d.00\n", id, n+1)
-			err := put(t, servers[n%2], api.RuleChange{Author: "ann", On: -1}, text)
+			err := put(t, servers[n%2], books.RuleChange{Author: "ann", On: -1}, text)
 			var conflict *rulebook.ConflictError
 			if err != nil && !errors.As(err, &conflict) {
 				t.Error(err)
@@ -252,22 +253,22 @@ func TestChangesAtOnce(t *testing.T) {
 		}
 	}
 	had := newest.Revision
-	err := move(t, servers[0], api.RuleChange{Author: "ann", On: had - 1}, "big", rule.Paused)
+	err := move(t, servers[0], books.RuleChange{Author: "ann", On: had - 1}, "big", rule.Paused)
 	var conflict *rulebook.ConflictError
 	if !errors.As(err, &conflict) || conflict.Newest != had {
 		t.Errorf("%v", err)
 	}
-	if err := move(t, servers[0], api.RuleChange{Author: "ben", Comment: "loud", On: had}, "big", rule.Paused); err != nil {
+	if err := move(t, servers[0], books.RuleChange{Author: "ben", Comment: "loud", On: had}, "big", rule.Paused); err != nil {
 		t.Error(err)
 	}
 	books, err := servers[1].History(t.Context())
-	history := api.HistoryOf(books, "big")
+	history := definitions.HistoryOf(books, "big")
 	if err != nil || len(history) < 2 || history[0].Change != "state" || history[0].State != "paused" || history[0].Comment != "loud" || history[0].Author != "ben" {
 		t.Errorf("%v %+v", err, history)
 	}
-	revisions := api.RevisionsOf(books)
+	revisions := definitions.RevisionsOf(books)
 	if int64(len(revisions)) != had+2 ||
-		revisions[0].Effects[0] != (api.RuleEffect{Kind: "rule", ID: "big", Change: "state", From: "live", To: "paused"}) {
+		revisions[0].Effects[0] != (definitions.RuleEffect{Kind: "rule", ID: "big", Change: "state", From: "live", To: "paused"}) {
 		t.Errorf("%+v", revisions)
 	}
 }

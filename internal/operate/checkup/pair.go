@@ -9,8 +9,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"weir/configs"
+	"weir/internal/app/core"
 	"weir/internal/app/env"
-	"weir/internal/app/pipeline"
 	"weir/internal/figures/metricbook"
 	"weir/internal/files/register"
 	"weir/internal/fraud/rules"
@@ -61,7 +61,7 @@ func installation(ctx context.Context, e *env.Env, cfg configs.Config) (*upgrade
 			rulebook.Monitors: cfg.BookTopic(topology.Monitors), rulebook.Panels: cfg.BookTopic(topology.Panels),
 			rulebook.Settings: cfg.BookTopic(topology.Settings)},
 		KeepCustomers: cfg.Facts.KeepCustomers, Holds: new(cfg.HoldsTopic()),
-		OpenMonitors: func() (*books.Book, error) { return pipeline.OpenMonitors(&cfg) }}
+		OpenMonitors: func() (*books.Book, error) { return core.OpenMonitors(&cfg) }}
 	if cfg.Facts.Retention > 0 {
 		i.Archive = new(cfg.ArchiveTopic())
 	}

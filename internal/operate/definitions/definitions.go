@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"weir/configs"
+	"weir/internal/app/core"
 	"weir/internal/app/env"
-	"weir/internal/app/pipeline"
 	"weir/internal/figures/metricbook"
 	"weir/internal/fraud/rules"
 	"weir/topology/access"
@@ -63,7 +63,7 @@ func open(ctx context.Context, e *env.Env, of rulebook.Subject) (_ store, err er
 	var book *books.Book
 	switch of {
 	case rulebook.Monitors:
-		book, err = pipeline.OpenMonitors(&e.Config)
+		book, err = core.OpenMonitors(&e.Config)
 	case rulebook.Metrics:
 		if book, err = metricbook.Open(&e.Config, e.Logger); err != nil {
 			err = fmt.Errorf("%s: metrics.file: %w", e.Origin("metrics.file"), err)

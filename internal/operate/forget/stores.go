@@ -51,7 +51,7 @@ var stores = []store{
 		views/deadletter.writing views/labels.Service views/live.cork views/live.pushes`},
 	{fate: impersonal,
 		files: `topology/statefile internal/files/connect/command.go cmd/weir/access.go
-		internal/app/pipeline/keys.go internal/app/node/protections.go internal/app/env/locate.go
+		internal/app/core/keys.go internal/app/node/protections.go internal/app/env/locate.go
 		views/doctor/folder.go views/imports/folder.go`,
 		memory: `internal/app/node.Node internal/app/httpserver.Certificate
 		internal/fraud/rules.stats topology/access topology/broker

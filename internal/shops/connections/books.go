@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"weir/topology/alert"
-	"weir/views/api"
+
 	"weir/views/query"
 )
 
@@ -75,8 +75,8 @@ func (d *difference) fingerprint() string {
 		*cmp.Or(d.ours, new(int64(-1))))
 }
 
-func (d *difference) shown() api.BookDifference {
-	out := api.BookDifference{Day: string(d.day), Kind: "sale", OrderID: d.orderID,
+func (d *difference) shown() BookDifference {
+	out := BookDifference{Day: string(d.day), Kind: "sale", OrderID: d.orderID,
 		Name: cmp.Or(d.name, d.line.Number, d.line.Ref), Reason: d.reason}
 	if d.line.IsRefund {
 		out.Kind = "refund"
@@ -185,7 +185,7 @@ func (c *comparison) differingDays() (days []day) {
 
 // report returns the comparison as it is stored and shown. The previous report knows since when days have differed.
 func (c *comparison) report(unrefunded []ownLine, previous *report, now time.Time) report {
-	r := report{DiffersSince: map[string]time.Time{}, ConnectionBooks: api.ConnectionBooks{Compared: &now,
+	r := report{DiffersSince: map[string]time.Time{}, ConnectionBooks: ConnectionBooks{Compared: &now,
 		Days: c.totals(), More: max(len(c.differences)-maxListed, 0)}}
 	for _, d := range c.differingDays() {
 		r.DiffersSince[string(d)] = cmp.Or(previous.DiffersSince[string(d)], now)
@@ -213,7 +213,7 @@ func (c *comparison) aside(line ownLine) *difference {
 }
 
 // notes groups weir's and the reader's remarks by their text, and returns the gaps apart from them.
-func (c *comparison) notes(ours []ownLine, theirs map[day][]Remark) (notes []api.BooksNote, gaps []string) {
+func (c *comparison) notes(ours []ownLine, theirs map[day][]Remark) (notes []BooksNote, gaps []string) {
 	byText := map[string][]*difference{}
 	add := func(text string, d *difference) {
 		if d.line.Ref == "" {
@@ -240,7 +240,7 @@ func (c *comparison) notes(ours []ownLine, theirs map[day][]Remark) (notes []api
 		slices.SortFunc(all, func(a, b *difference) int {
 			return cmp.Or(b.line.At.Compare(a.line.At), cmp.Compare(a.line.Ref, b.line.Ref))
 		})
-		note := api.BooksNote{Text: text, Lines: []api.BookDifference{}, More: max(len(all)-maxNoted, 0)}
+		note := BooksNote{Text: text, Lines: []BookDifference{}, More: max(len(all)-maxNoted, 0)}
 		for _, d := range all[:len(all)-note.More] {
 			note.Lines = append(note.Lines, d.shown())
 		}
@@ -250,7 +250,7 @@ func (c *comparison) notes(ours []ownLine, theirs map[day][]Remark) (notes []api
 }
 
 // totals returns both sides' figures for each day and currency that has any.
-func (c *comparison) totals() (days []api.BooksDay) {
+func (c *comparison) totals() (days []BooksDay) {
 	type figures struct {
 		orders         int
 		sales, refunds int64
@@ -275,11 +275,11 @@ func (c *comparison) totals() (days []api.BooksDay) {
 	for _, k := range slices.SortedFunc(maps.Keys(sides), func(a, b key) int {
 		return cmp.Or(cmp.Compare(b.day, a.day), cmp.Compare(a.currency, b.currency))
 	}) {
-		show := func(f figures) api.BooksFigures {
-			return api.BooksFigures{Orders: f.orders, Sales: money(f.sales, k.currency),
+		show := func(f figures) BooksFigures {
+			return BooksFigures{Orders: f.orders, Sales: money(f.sales, k.currency),
 				Refunds: money(f.refunds, k.currency)}
 		}
-		days = append(days, api.BooksDay{Day: string(k.day), Agrees: !differs[k], Provider: show(sides[k][0]),
+		days = append(days, BooksDay{Day: string(k.day), Agrees: !differs[k], Provider: show(sides[k][0]),
 			Weir: show(sides[k][1])})
 	}
 	return days

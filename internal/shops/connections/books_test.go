@@ -11,7 +11,6 @@ import (
 	"weir/topology/event"
 	"weir/topology/event/provider"
 	"weir/topology/table"
-	"weir/views/api"
 )
 
 var (
@@ -60,7 +59,7 @@ func orderOf(store string, lines ...Line) *table.Order {
 	return o
 }
 
-func inWords(all []api.BookDifference) (lines []string) {
+func inWords(all []BookDifference) (lines []string) {
 	text := func(m *alert.Money) string {
 		if m == nil {
 			return "-"

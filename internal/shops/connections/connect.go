@@ -12,21 +12,20 @@ import (
 
 	"weir/internal/shops/settings"
 	"weir/topology/table"
-	"weir/views/api"
 )
 
 // checkTimeout limits all requests of a check, for which somebody is waiting.
 const checkTimeout = 25 * time.Second
 
-// Check implements api.Connections.
-func (s *Service) Check(ctx context.Context, entered *api.ConnectionLogin) (api.ConnectionAccount, error) {
+// Check implements Connections.
+func (s *Service) Check(ctx context.Context, entered *ConnectionLogin) (settings.ConnectionAccount, error) {
 	c, err := s.check(ctx, entered)
 	c.Account.ID = settings.ConnectionID(s.Settings.StoreOf(c).Name) // a store that has moved keeps its id
 	return c.Account, err
 }
 
 // check tries a login, and returns the connection that it would be.
-func (s *Service) check(ctx context.Context, entered *api.ConnectionLogin) (c settings.Connection, err error) {
+func (s *Service) check(ctx context.Context, entered *ConnectionLogin) (c settings.Connection, err error) {
 	of := s.provider(entered.Provider)
 	if of == nil {
 		return c, huma.Error422UnprocessableEntity(fmt.Sprintf("weir can't read %q with a key", entered.Provider))
@@ -59,13 +58,13 @@ func (s *Service) check(ctx context.Context, entered *api.ConnectionLogin) (c se
 		OtherSite: account.OtherSite}, nil
 }
 
-func (a Account) shown() api.ConnectionAccount {
-	return api.ConnectionAccount{ID: a.ID, Title: a.Title, TimeZone: a.TimeZone, Currency: a.Currency,
+func (a Account) shown() settings.ConnectionAccount {
+	return settings.ConnectionAccount{ID: a.ID, Title: a.Title, TimeZone: a.TimeZone, Currency: a.Currency,
 		Limits: append([]string{}, a.Limits...)}
 }
 
-// Connect implements api.Connections.
-func (s *Service) Connect(ctx context.Context, author string, change *api.ConnectionChange) (string, error) {
+// Connect implements Connections.
+func (s *Service) Connect(ctx context.Context, author string, change *ConnectionChange) (string, error) {
 	if change.Webhooks && s.PublicURL == "" {
 		return "", huma.Error422UnprocessableEntity("webhooks need weir's public address; set serve.public_url, " +
 			"or connect without them")
@@ -135,7 +134,7 @@ func (s *Service) hasNoOrders(ctx context.Context, site string) (bool, error) {
 	return true, err
 }
 
-// Disconnect implements api.Connections.
+// Disconnect implements Connections.
 func (s *Service) Disconnect(ctx context.Context, author, id string) error {
 	c := withID(s.connections(), id)
 	held := s.heldOrders(ctx, c)
@@ -149,7 +148,7 @@ func (s *Service) Disconnect(ctx context.Context, author, id string) error {
 	return nil
 }
 
-// Compare implements api.Connections. The request is stored, because another server may be the poller.
+// Compare implements Connections. The request is stored, because another server may be the poller.
 func (s *Service) Compare(ctx context.Context, author, id string) error {
 	return s.Settings.ChangeConnection(ctx, author, id, func(c *settings.Connection) { c.Asked = time.Now().UTC() })
 }

@@ -11,7 +11,7 @@ import (
 	"weir/internal/shops/settings"
 	"weir/topology/event/provider"
 	"weir/topology/spelling"
-	"weir/views/api"
+
 	"weir/views/incidents"
 	"weir/views/query"
 )
@@ -42,9 +42,9 @@ func (v *view) failure() failure {
 }
 
 // describe returns the connection as the API shows it.
-func (v *view) describe(now time.Time) api.ProviderConnection {
+func (v *view) describe(now time.Time) ProviderConnection {
 	p, f := &v.position, v.failure()
-	out := api.ProviderConnection{ConnectionAccount: v.Account, Provider: v.Provider, URL: v.URL, Locked: v.Origin,
+	out := ProviderConnection{ConnectionAccount: v.Account, Provider: v.Provider, URL: v.URL, Locked: v.Origin,
 		Store: v.store.Name, Prefix: v.store.Prefix, Problem: cmp.Or(v.Problem, f.Problem), Polled: query.Known(p.Polled),
 		History: p.History, Webhooks: p.Webhooks, Books: v.report.ConnectionBooks}
 	if p.Account.ID != "" {
@@ -52,7 +52,7 @@ func (v *view) describe(now time.Time) api.ProviderConnection {
 	}
 	out.ID, out.Webhooks.Managed = v.ID, v.ManagesWebhooks
 	if out.History.Done = v.IsConfigured() || p.hasHistory(v.needs); p.History.Done && !out.History.Done {
-		out.History = api.ConnectionHistory{Again: true} // the poller is about to notice
+		out.History = ConnectionHistory{Again: true} // the poller is about to notice
 	}
 	if p.HasLeftOut {
 		out.Limits = append(slices.Clip(out.Limits), "The history leaves out the days whose orders weir had already "+
@@ -154,7 +154,7 @@ func (r *report) inWords() string {
 		names = append(names, fmt.Sprint("and ", more, " more"))
 	}
 	text := "These still differ: " + strings.Join(names, ", ") + "."
-	if i := slices.IndexFunc(r.Differences, func(d api.BookDifference) bool { return d.Reason != "" }); i >= 0 {
+	if i := slices.IndexFunc(r.Differences, func(d BookDifference) bool { return d.Reason != "" }); i >= 0 {
 		text += " " + r.Differences[i].Name + ": " + r.Differences[i].Reason
 	}
 	return text

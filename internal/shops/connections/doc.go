@@ -6,6 +6,11 @@
 //
 // Each provider has a Reader in a folder of its own. This package knows none of them by name.
 //
+//	feature.go   the feature and its tasks
+//	routes.go    the routes of connections and holds
+//	types.go     their requests and responses
+//	plugin.go    the route that packs the WooCommerce plugin
+//	statuses.go  the route that says what a custom status means
 //	reader.go    what a provider has to offer
 //	client.go    sends a reader's requests
 //	trail.go     notices a list whose pages repeat; pure

@@ -8,7 +8,6 @@ import (
 	"weir/internal/shops/ingest"
 	"weir/internal/shops/settings"
 	"weir/topology/event/provider"
-	"weir/views/api"
 )
 
 // What a history becomes can depend on more than the provider holds, such as the key's permissions. So a position
@@ -130,7 +129,7 @@ func (p *poller) restartHistory() {
 	if at.History.Done {
 		p.log.Info("reading the history again")
 	}
-	at.History = api.ConnectionHistory{Again: at.History.Again || at.History.Done}
+	at.History = ConnectionHistory{Again: at.History.Again || at.History.Done}
 	at.HistoryCursor, at.ReadAt, at.ReadWith = "", time.Now().UTC().Truncate(time.Second), p.needs()
 	at.ByStatus = byStatus{Statuses: at.ByStatus.Statuses}
 	p.report, p.audit, p.unwaited, p.due[jobHistory] = report{}, nil, pagesAhead, time.Now()

@@ -4,8 +4,6 @@ import (
 	"slices"
 	"testing"
 	"time"
-
-	"weir/views/api"
 )
 
 const readingAgain = "Reading the history from the shop again"
@@ -29,7 +27,7 @@ func TestAHistoryIsReadAgainOnceForEachNewNeed(t *testing.T) {
 			t.Fatalf("history: %+v", c.History)
 		}
 		w.restartWith(func(*position) {})
-		if c := w.after(time.Minute, agrees); c.History != (api.ConnectionHistory{Loaded: 5, Total: 5, Done: true,
+		if c := w.after(time.Minute, agrees); c.History != (ConnectionHistory{Loaded: 5, Total: 5, Done: true,
 			Again: true}) {
 			t.Errorf("history: %+v", c.History)
 		}
@@ -56,7 +54,7 @@ func TestAHistoryIsReadAgainWhenItsKeyGainsAPermission(t *testing.T) {
 }
 
 func TestAStoreThatAnEarlierVersionHasReadIsReadAgainOnce(t *testing.T) {
-	for _, history := range []api.ConnectionHistory{
+	for _, history := range []ConnectionHistory{
 		{Loaded: 5, Total: 5, Done: true}, {Loaded: 4, Total: 4, Done: true}, {Loaded: 3, Total: 5},
 	} {
 		play(t, func(w *world) {

@@ -12,7 +12,7 @@ import (
 	"weir/internal/shops/settings"
 	"weir/topology/event/provider"
 	"weir/topology/spelling"
-	"weir/views/api"
+
 	"weir/views/query"
 	"weir/views/verdict/push"
 	"weir/views/webhook"
@@ -75,11 +75,11 @@ func (s *Service) holdTarget(system string, l Login) (push.Target, error) {
 }
 
 // describeHolds returns the state of a connection's holds, or nil if it isn't a store.
-func (s *Service) describeHolds(v *view) *api.ConnectionHolds {
+func (s *Service) describeHolds(v *view) *ConnectionHolds {
 	if !push.CanHold(v.Provider) {
 		return nil
 	}
-	out := &api.ConnectionHolds{On: true, Locked: s.holdsOrigin(v.Provider, v.store, v.URL)}
+	out := &ConnectionHolds{On: true, Locked: s.holdsOrigin(v.Provider, v.store, v.URL)}
 	if out.Locked == "" {
 		out.On, out.Since = !v.HoldsSince.IsZero(), query.Known(v.HoldsSince)
 	}

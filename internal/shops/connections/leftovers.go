@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"weir/topology/event/provider"
-	"weir/views/api"
 )
 
 // leftoversPause is how soon a new meaning is noticed, and the pause after a skipped order has failed again.
@@ -21,15 +20,15 @@ type StatusReader interface {
 	// belong to the history, which ends at before. It also returns the store's custom statuses, without meanings.
 	//
 	// It is called every few seconds, so it sends hardly any requests if there is nothing to do.
-	ByStatus(ctx context.Context, cursor string, from, before time.Time) (Page, []api.CustomStatus, error)
+	ByStatus(ctx context.Context, cursor string, from, before time.Time) (Page, []CustomStatus, error)
 }
 
 // byStatus is the part of a position that belongs to a StatusReader. An earlier version drops it, so whatever that
 // version has missed is read afterwards.
 type byStatus struct {
-	Cursor   string             `json:"cursor,omitempty"`
-	More     bool               `json:"more,omitempty"`
-	Statuses []api.CustomStatus `json:"statuses,omitempty"`
+	Cursor   string         `json:"cursor,omitempty"`
+	More     bool           `json:"more,omitempty"`
+	Statuses []CustomStatus `json:"statuses,omitempty"`
 }
 
 // readLeftovers sends what the other jobs have left out: a page of orders with a custom status, or a skipped order.
@@ -86,7 +85,7 @@ func (p *poller) hasStatuses() bool {
 func (p *poller) compareSoon() { p.audit, p.hadGap, p.due[jobBooks] = nil, true, time.Now() }
 
 // customStatuses returns the statuses that the stores have or that have a meaning, sorted.
-func customStatuses(views []view, meanings provider.Meanings) []api.CustomStatus {
+func customStatuses(views []view, meanings provider.Meanings) []CustomStatus {
 	names, orders := map[string]string{}, map[string]*int{}
 	for status, m := range meanings {
 		if len(m.Steps) > 0 {
@@ -99,9 +98,9 @@ func customStatuses(views []view, meanings provider.Meanings) []api.CustomStatus
 			*orders[s.Status] += *cmp.Or(s.Orders, new(int))
 		}
 	}
-	all := []api.CustomStatus{}
+	all := []CustomStatus{}
 	for _, status := range slices.Sorted(maps.Keys(names)) {
-		all = append(all, api.CustomStatus{Status: status, Name: names[status], Orders: orders[status],
+		all = append(all, CustomStatus{Status: status, Name: names[status], Orders: orders[status],
 			Meaning: meanings[status].String()})
 	}
 	return all

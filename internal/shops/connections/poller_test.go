@@ -18,7 +18,6 @@ import (
 	"weir/internal/shops/ingest"
 	"weir/internal/shops/settings"
 	"weir/topology/table"
-	"weir/views/api"
 )
 
 // world is a shop whose orders are single sales, and a weir that polls it. Its changes are always empty, so only the
@@ -94,7 +93,7 @@ func (w *world) change(do func()) {
 }
 
 // after lets time pass, and checks the connection's summary and the titles of its incidents.
-func (w *world) after(d time.Duration, summary string, incidents ...string) api.ProviderConnection {
+func (w *world) after(d time.Duration, summary string, incidents ...string) ProviderConnection {
 	w.Helper()
 	time.Sleep(d)
 	synctest.Wait()
@@ -222,7 +221,7 @@ func TestTheHistoryGoesOnWhereItStopped(t *testing.T) {
 		w.stop()
 		w.start()
 		c := w.after(2*time.Minute, agrees)
-		if c.History != (api.ConnectionHistory{Loaded: 5, Total: 5, Done: true}) || w.count("history") != 6 {
+		if c.History != (ConnectionHistory{Loaded: 5, Total: 5, Done: true}) || w.count("history") != 6 {
 			t.Errorf("history: %+v after %d requests", c.History, w.count("history"))
 		}
 	})

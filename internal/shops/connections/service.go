@@ -17,7 +17,7 @@ import (
 	"weir/topology/compacted"
 	"weir/topology/event/provider"
 	"weir/topology/table"
-	"weir/views/api"
+
 	"weir/views/election"
 	"weir/views/panics"
 	"weir/views/verdict/push"
@@ -73,7 +73,7 @@ type Service struct {
 	refusal atomic.Pointer[error]
 }
 
-var _ api.Connections = (*Service)(nil)
+var _ Connections = (*Service)(nil)
 
 // New returns a Service. It doesn't connect to Kafka until Run finds a connection.
 func New(cfg Config) *Service {
@@ -204,9 +204,9 @@ func (s *Service) client(c settings.Connection, l Login) (*Client, error) {
 	return newClient(webhook.Receiver{URL: l.URL, MayReach: s.Settings.Guard(c), Dial: s.Dial})
 }
 
-// List implements api.Connections.
-func (s *Service) List() api.ConnectionList {
-	list := api.ConnectionList{Connections: []api.ProviderConnection{}, PublicURL: s.PublicURL}
+// List implements Connections.
+func (s *Service) List() ConnectionList {
+	list := ConnectionList{Connections: []ProviderConnection{}, PublicURL: s.PublicURL}
 	list.Received, list.Since = s.Ingest.Received()
 	views := s.views()
 	for _, v := range views {

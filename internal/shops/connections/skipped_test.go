@@ -11,7 +11,6 @@ import (
 	"weir/internal/dev/testkit/tier"
 	"weir/internal/shops/ingest"
 	"weir/internal/shops/settings"
-	"weir/views/api"
 )
 
 // mendable is a provider whose orders are all broken until it is mended.
@@ -43,7 +42,7 @@ func TestASkippedOrderIsNamedUntilItIsRead(t *testing.T) {
 			}
 			stored, _ := json.Marshal(p.position)
 			v := view{Connection: settings.Connection{ID: "a"}, title: "the shop", zone: berlin,
-				report: report{ConnectionBooks: api.ConnectionBooks{Compared: new(time.Now()), Through: "2999-01-01"}}}
+				report: report{ConnectionBooks: ConnectionBooks{Compared: new(time.Now()), Through: "2999-01-01"}}}
 			err := json.Unmarshal(stored, &v.position)
 			p.position = v.position
 			c := v.describe(time.Now())
@@ -75,7 +74,7 @@ func TestASkippedOrderIsNamedUntilItIsRead(t *testing.T) {
 // withHiddenOrder is a store with a past order that only its status finds.
 type withHiddenOrder struct{ mendable }
 
-func (*withHiddenOrder) ByStatus(context.Context, string, time.Time, time.Time) (Page, []api.CustomStatus, error) {
+func (*withHiddenOrder) ByStatus(context.Context, string, time.Time, time.Time) (Page, []CustomStatus, error) {
 	return Page{Bodies: [][]byte{[]byte("hidden")}, Cursor: "done", Count: 1}, nil, nil
 }
 

@@ -7,8 +7,6 @@ import (
 	"strings"
 	"sync"
 	"time"
-
-	"weir/views/api"
 )
 
 // The keys in the topic are one of these, followed by the connection's id. A position changes with every poll, so it is
@@ -23,10 +21,10 @@ type position struct {
 	Since   time.Time `json:"since"` // history is what came before, and changes what comes after
 	Account Account   `json:"account"`
 
-	HistoryCursor string                `json:"history_cursor,omitempty"`
-	History       api.ConnectionHistory `json:"history"`
-	ChangesCursor string                `json:"changes_cursor,omitempty"`
-	Polled        time.Time             `json:"polled,omitzero"` // when the latest complete poll began
+	HistoryCursor string            `json:"history_cursor,omitempty"`
+	History       ConnectionHistory `json:"history"`
+	ChangesCursor string            `json:"changes_cursor,omitempty"`
+	Polled        time.Time         `json:"polled,omitzero"` // when the latest complete poll began
 
 	ByStatus byStatus      `json:"by_status,omitzero"`
 	Skipped  skippedOrders `json:"skipped,omitzero"`
@@ -36,8 +34,8 @@ type position struct {
 	ReadWith   []string  `json:"read_with,omitempty"`    // see Service.needs
 	HasLeftOut bool      `json:"has_left_out,omitempty"` // see ingest.Ingest.TakeHistory
 
-	Webhooks api.ConnectionWebhooks `json:"webhooks"`
-	Failures [jobs]failure          `json:"failures"`
+	Webhooks ConnectionWebhooks `json:"webhooks"`
+	Failures [jobs]failure      `json:"failures"`
 }
 
 // failure is a job's unbroken series of errors. The zero value means that the job works.
@@ -68,7 +66,7 @@ func (f failure) after(err error, now time.Time) failure {
 
 // report is the result of the latest comparison.
 type report struct {
-	api.ConnectionBooks
+	ConnectionBooks
 	Newest string `json:"newest"`         // the last day that was compared
 	With   string `json:"with,omitempty"` // see otherSide.readings
 	// Gaps has a sentence for each count of the provider that is higher than the orders which weir could list.

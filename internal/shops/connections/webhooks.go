@@ -9,7 +9,6 @@ import (
 
 	"weir/internal/shops/settings"
 	"weir/topology/spelling"
-	"weir/views/api"
 )
 
 // removeTimeout limits all requests that delete a connection's webhooks, for which somebody is waiting.
@@ -82,6 +81,6 @@ func (s *Service) unsubscribe(ctx context.Context, c settings.Connection, had Su
 
 // leave reports what somebody has to do by hand, in the response and in the log.
 func (s *Service) leave(ctx context.Context, c settings.Connection, toDo string) {
-	api.NoteToDo(ctx, toDo)
+	NoteToDo(ctx, toDo)
 	s.Logger.Warn("connection left work to do by hand", "connection", c.ID, "to_do", toDo)
 }

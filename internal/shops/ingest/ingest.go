@@ -15,10 +15,10 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"weir/configs"
+	"weir/internal/support/bodies"
 	"weir/topology/client"
 	"weir/topology/event"
 	"weir/topology/event/jsonfile"
-	"weir/views/api"
 )
 
 // Request limits. A typical batch has a few hundred events and is smaller than 1 MiB.
@@ -45,7 +45,7 @@ type Ingest struct {
 	posted   *prometheus.CounterVec // events sent to POST /v1/events, by outcome
 }
 
-var _ api.Events = (*Ingest)(nil)
+var _ bodies.Events = (*Ingest)(nil)
 
 // New returns an Ingest that writes to the given source topics. The client must partition by murmur2 and wait for all
 // replicas. The registry may be nil.
@@ -62,8 +62,8 @@ func New(cfg *configs.Config, inputs []configs.Input, cl *kgo.Client, registry *
 	return g, err
 }
 
-// Take implements api.Events.
-func (g *Ingest) Take(r *http.Request, topic string) (*api.EventsReceipt, error) {
+// Take implements bodies.Events.
+func (g *Ingest) Take(r *http.Request, topic string) (*bodies.EventsReceipt, error) {
 	receipt, err := g.takeEvents(r, topic)
 	if err != nil {
 		g.posted.WithLabelValues("rejected").Inc()
@@ -75,7 +75,7 @@ func (g *Ingest) Take(r *http.Request, topic string) (*api.EventsReceipt, error)
 	return receipt, nil
 }
 
-func (g *Ingest) takeEvents(r *http.Request, topic string) (*api.EventsReceipt, error) {
+func (g *Ingest) takeEvents(r *http.Request, topic string) (*bodies.EventsReceipt, error) {
 	sources, fields := g.sources, g.fields
 	if isCanonical, _ := strconv.ParseBool(r.URL.Query().Get("canonical")); isCanonical { // the API has validated it
 		own, err := sources.OwnFormat()
@@ -99,7 +99,7 @@ func (g *Ingest) takeEvents(r *http.Request, topic string) (*api.EventsReceipt, 
 // take reserves memory for a request's body, extracts its events with the read callback, and writes them to Kafka.
 func (g *Ingest) take(r *http.Request, memory *semaphore.Weighted, sources *Sources,
 	read func(*http.Request) ([]jsonfile.Record, error),
-) (*api.EventsReceipt, error) {
+) (*bodies.EventsReceipt, error) {
 	size, err := bodySize(r)
 	if err != nil {
 		return nil, err
@@ -138,7 +138,7 @@ type routed struct {
 	records []*kgo.Record
 	indexes []int // each record's index in the request
 	ignored int
-	refused map[int]api.RefusedEvent // by index in the request
+	refused map[int]bodies.RefusedEvent // by index in the request
 	all     int
 
 	repeatable []repeatable
@@ -147,7 +147,7 @@ type routed struct {
 // route chooses the topic for each event. Apart from card numbers, each record is the same as if the shop had
 // written it to Kafka directly.
 func (s *Sources) route(records []jsonfile.Record, now event.UnixMilli) *routed {
-	out := &routed{all: len(records), refused: map[int]api.RefusedEvent{}}
+	out := &routed{all: len(records), refused: map[int]bodies.RefusedEvent{}}
 	var e event.Event
 	for i, record := range records {
 		var topic string
@@ -180,15 +180,15 @@ func (s *Sources) route(records []jsonfile.Record, now event.UnixMilli) *routed 
 }
 
 func (s *routed) refuse(index int, record []byte, cause error) {
-	refused := api.RefusedEvent{Index: index}
+	refused := bodies.RefusedEvent{Index: index}
 	refused.Reason, refused.Detail, refused.WhatToDo = Explain(cause)
 	_, refused.ID = event.IDs(record)
 	s.refused[index] = refused
 }
 
-func (s *routed) receipt() *api.EventsReceipt {
+func (s *routed) receipt() *bodies.EventsReceipt {
 	accepted := s.all - s.ignored - len(s.refused)
-	r := &api.EventsReceipt{Accepted: accepted, Ignored: s.ignored, Refused: []api.RefusedEvent{}}
+	r := &bodies.EventsReceipt{Accepted: accepted, Ignored: s.ignored, Refused: []bodies.RefusedEvent{}}
 	for i := range s.all {
 		if refused, ok := s.refused[i]; ok {
 			r.Refused = append(r.Refused, refused)
@@ -198,5 +198,5 @@ func (s *routed) receipt() *api.EventsReceipt {
 }
 
 func refuse(status int, format string, args ...any) error {
-	return &api.EventsError{Status: status, Detail: fmt.Sprintf(format, args...)}
+	return &bodies.EventsError{Status: status, Detail: fmt.Sprintf(format, args...)}
 }

@@ -26,10 +26,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"weir/configs"
+	"weir/internal/support/bodies"
 	"weir/topology/broker"
 	"weir/topology/client"
 	"weir/topology/event"
-	"weir/views/api"
 )
 
 const partitions = 4
@@ -82,7 +82,7 @@ func dial(t *testing.T, address string, opts ...kgo.Opt) *kgo.Client {
 }
 
 // send posts a body. Each header is "Name: value", except that the first may be a bare content type.
-func (s *shop) send(topic string, body []byte, header ...string) (*api.EventsReceipt, error) {
+func (s *shop) send(topic string, body []byte, header ...string) (*bodies.EventsReceipt, error) {
 	r := httptest.NewRequest(http.MethodPost, "/v1/events", bytes.NewReader(body))
 	for i, h := range header {
 		name, value, named := strings.Cut(h, ": ")
@@ -254,7 +254,7 @@ func TestRecordsWithSeveralEvents(t *testing.T) {
 	const row = `{"id":"p-1","order":"o-1","status":"paid","at":1769850940,"sum":"1","currency":"EUR"}`
 	const batch = `{"events":[{"event_type":"OrderPlaced","order_id":"o-2","amount":9.99,"timestamp":1700000000}]}`
 	const document = `{"payments":[{"id":"p-3","at":1769850940}],"number":"o-3"}`
-	for body, want := range map[string]api.EventsReceipt{
+	for body, want := range map[string]bodies.EventsReceipt{
 		row:      {Accepted: 1},
 		batch:    {Accepted: 1},
 		document: {Accepted: 1},
@@ -357,7 +357,7 @@ func TestRejectedRequests(t *testing.T) {
 		"many events":           {"", many, []string{aJSON}, 413, "10000 events"},
 	} {
 		r, err := s.send(c.topic, c.body, c.header...)
-		refused, ok := errors.AsType[*api.EventsError](err)
+		refused, ok := errors.AsType[*bodies.EventsError](err)
 		if !ok || refused.Status != c.want || !strings.Contains(refused.Detail, c.detail) {
 			t.Errorf("%s: %+v %+v; want status %d with %q", name, r, err, c.want, c.detail)
 		}
@@ -379,7 +379,7 @@ func TestKafkaOutageReturns503WithTheCause(t *testing.T) {
 	s.broker.Close()
 	for range 10 { // a slow machine may not find the cause within the one-second ping
 		_, err := s.send("", []byte(payment), "application/json")
-		refused, ok := errors.AsType[*api.EventsError](err)
+		refused, ok := errors.AsType[*bodies.EventsError](err)
 		if !ok || refused.Status != http.StatusServiceUnavailable {
 			t.Fatalf("%+v", err)
 		}
@@ -409,7 +409,7 @@ func TestUnresponsiveBrokerDoesNotBlockRequests(t *testing.T) {
 	s.ingest.client, s.ingest.ackTimeout = dial(t, silent.ListenAddrs()[0]), 100*time.Millisecond
 	for held := false; !held; s.ingest.ackTimeout *= 2 { // a slow client may time out before it sends anything
 		_, err = s.send("", []byte(order), "application/json")
-		if refused, ok := errors.AsType[*api.EventsError](err); !ok || refused.Status != http.StatusServiceUnavailable {
+		if refused, ok := errors.AsType[*bodies.EventsError](err); !ok || refused.Status != http.StatusServiceUnavailable {
 			t.Fatalf("%+v", err)
 		}
 		select {

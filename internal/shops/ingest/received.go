@@ -8,8 +8,16 @@ import (
 
 	"weir/topology/event/provider"
 	"weir/topology/spelling"
-	"weir/views/api"
 )
+
+// ReceivedType counts the webhooks of one type.
+type ReceivedType struct {
+	Provider string `json:"provider"`
+	Type     string `json:"type" example:"charge.succeeded"`
+	Accepted int64  `json:"accepted" doc:"those that had an event"`
+	Ignored  int64  `json:"ignored" doc:"those that had none"`
+	Advice   string `json:"advice,omitempty" doc:"what to change at the provider, if these shouldn't be ignored"`
+}
 
 const (
 	// maxTypes limits the types that are counted one by one. Stripe has about 260.
@@ -21,15 +29,15 @@ const (
 type received struct {
 	since time.Time
 	mu    sync.Mutex
-	types []api.ReceivedType // sorted
+	types []ReceivedType // sorted
 }
 
 // add counts a webhook, and reports whether it is the first of its type.
 func (r *received) add(from string, d provider.Delivery, isAccepted bool) (isFirst bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	t := api.ReceivedType{Provider: from, Type: spelling.Shorten(cmp.Or(d.Type, "other"), maxTypeLength), Advice: d.Advice}
-	byName := func(a, b api.ReceivedType) int {
+	t := ReceivedType{Provider: from, Type: spelling.Shorten(cmp.Or(d.Type, "other"), maxTypeLength), Advice: d.Advice}
+	byName := func(a, b ReceivedType) int {
 		return cmp.Or(cmp.Compare(a.Provider, b.Provider), cmp.Compare(a.Type, b.Type))
 	}
 	i, isKnown := slices.BinarySearchFunc(r.types, t, byName)
@@ -49,9 +57,9 @@ func (r *received) add(from string, d provider.Delivery, isAccepted bool) (isFir
 }
 
 // Received returns how many webhooks of each type this process has accepted and ignored, and since when.
-func (g *Ingest) Received() ([]api.ReceivedType, time.Time) {
+func (g *Ingest) Received() ([]ReceivedType, time.Time) {
 	r := g.webhooks.received
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return append([]api.ReceivedType{}, r.types...), r.since
+	return append([]ReceivedType{}, r.types...), r.since
 }

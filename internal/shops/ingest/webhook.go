@@ -11,9 +11,10 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"weir/configs"
+	"weir/internal/support/bodies"
 	"weir/topology/event/jsonfile"
 	"weir/topology/event/provider"
-	"weir/views/api"
+	"weir/views/route"
 )
 
 // webhooks holds the state for receiving webhooks from shop systems and payment providers over HTTP.
@@ -70,14 +71,14 @@ func counter(registry *prometheus.Registry, name, help string, labels ...string)
 	return events
 }
 
-func (w *webhooks) secrets(provider string) api.SecretFile {
-	return api.SecretFile(w.files.SecretFile(provider))
+func (w *webhooks) secrets(provider string) route.SecretFile {
+	return route.SecretFile(w.files.SecretFile(provider))
 }
 
-func (w *webhooks) logins() api.SecretFile { return api.SecretFile(w.files.AdyenLoginFile) }
+func (w *webhooks) logins() route.SecretFile { return route.SecretFile(w.files.AdyenLoginFile) }
 
-// TakeWebhook implements api.Events.
-func (g *Ingest) TakeWebhook(r *http.Request, name string) (*api.EventsReceipt, error) {
+// TakeWebhook implements bodies.Events.
+func (g *Ingest) TakeWebhook(r *http.Request, name string) (*bodies.EventsReceipt, error) {
 	w := g.webhooks
 	receipt, err := g.takeWebhook(r, name)
 	if err != nil {
@@ -90,7 +91,7 @@ func (g *Ingest) TakeWebhook(r *http.Request, name string) (*api.EventsReceipt, 
 	return receipt, nil
 }
 
-func (g *Ingest) takeWebhook(r *http.Request, name string) (*api.EventsReceipt, error) {
+func (g *Ingest) takeWebhook(r *http.Request, name string) (*bodies.EventsReceipt, error) {
 	w, from, setting := g.webhooks, provider.ByName(name), secretSetting(name)
 	read := w.secrets(name).Secrets
 	if name == "woocommerce" { // its generated secrets can start or end with a space
@@ -156,7 +157,7 @@ func (w *webhooks) checkLogin(r *http.Request) error {
 		return err
 	}
 	user, password, _ := r.BasicAuth()
-	if len(logins) > 0 && !api.IsAmong(user+":"+password, logins) {
+	if len(logins) > 0 && !route.IsAmong(user+":"+password, logins) {
 		return refuse(http.StatusUnauthorized, "the username and password don't match any entry in %s", loginSetting)
 	}
 	return nil

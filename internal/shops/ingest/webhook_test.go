@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"weir/configs"
-	"weir/views/api"
+	"weir/internal/support/bodies"
 )
 
 // secretIn writes secrets to a temporary file and returns its name.
@@ -30,7 +30,7 @@ func secretIn(t *testing.T, secrets ...string) string {
 }
 
 // webhook sends a webhook, signed the way WooCommerce and Shopify sign theirs.
-func (s *shop) webhook(provider, secret, body string, options ...func(*http.Request)) (*api.EventsReceipt, error) {
+func (s *shop) webhook(provider, secret, body string, options ...func(*http.Request)) (*bodies.EventsReceipt, error) {
 	r := httptest.NewRequest(http.MethodPost, "/v1/intake/"+provider, strings.NewReader(body))
 	mac := hmac.New(sha256.New, []byte(secret))
 	mac.Write([]byte(body))
@@ -44,7 +44,7 @@ func (s *shop) webhook(provider, secret, body string, options ...func(*http.Requ
 }
 
 func refusal(err error) (status int, detail string) {
-	if refused, ok := errors.AsType[*api.EventsError](err); ok {
+	if refused, ok := errors.AsType[*bodies.EventsError](err); ok {
 		return refused.Status, refused.Detail
 	}
 	return 0, ""

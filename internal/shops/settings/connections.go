@@ -18,7 +18,7 @@ import (
 	"weir/topology/client"
 	"weir/topology/event"
 	"weir/topology/event/provider"
-	"weir/views/api"
+
 	"weir/views/query"
 )
 
@@ -30,10 +30,10 @@ const (
 
 // Connection is a store or a payment account that weir reads with a key.
 type Connection struct {
-	ID       string                `json:"-"`
-	Provider string                `json:"provider"`
-	URL      string                `json:"url"`
-	Account  api.ConnectionAccount `json:"account"` // as it was when the key was entered, with the provider's id
+	ID       string            `json:"-"`
+	Provider string            `json:"provider"`
+	URL      string            `json:"url"`
+	Account  ConnectionAccount `json:"account"` // as it was when the key was entered, with the provider's id
 	Keys     `json:"-"`
 
 	ManagesWebhooks bool      `json:"manages_webhooks,omitempty"`
@@ -127,7 +127,7 @@ func (s *Service) configuredConnections() (all []Connection) {
 		}
 		site := provider.SiteOf(address)
 		secret, err := client.ReadSecret("verdicts."+name, file)
-		c := Connection{ID: ConnectionID(site), Provider: name, URL: address, Account: api.ConnectionAccount{ID: site},
+		c := Connection{ID: ConnectionID(site), Provider: name, URL: address, Account: ConnectionAccount{ID: site},
 			Keys: keys(secret), Origin: s.origin("verdicts." + name + ".url")}
 		if err != nil {
 			c.Problem = err.Error()
@@ -287,7 +287,7 @@ func (s *Service) PutConnection(ctx context.Context, author string, c Connection
 }
 
 // adopt takes an account's zone and currency, unless somebody has chosen others.
-func (s *Service) adopt(e *edit, a api.ConnectionAccount) {
+func (s *Service) adopt(e *edit, a ConnectionAccount) {
 	locked := s.locked()
 	if _, err := query.ParseZone(a.TimeZone); err == nil && locked[timeZoneID] == "" {
 		e.set(timeZoneID, cmp.Or(e.timeZone, a.TimeZone))

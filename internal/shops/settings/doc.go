@@ -2,6 +2,9 @@
 // rates and holidays, the receivers of notifications, and providers' secrets. They are a book like the rules, which
 // every process follows. A value from a file, the environment or a flag wins.
 //
+//	feature.go    the feature and its tasks
+//	routes.go     its routes
+//	types.go      their requests and responses
 //	values.go     what a revision says, and how it is edited; pure
 //	service.go    follows the book, and tells others of changes
 //	shop.go       name, zone, currency and holidays

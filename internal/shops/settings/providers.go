@@ -11,7 +11,6 @@ import (
 
 	"weir/configs"
 	"weir/topology/event/provider"
-	"weir/views/api"
 )
 
 // IsConnected implements configs.StoredSecrets.
@@ -92,8 +91,8 @@ func (s *Service) takesWebhooks() error {
 	return err
 }
 
-// PutProvider implements api.SettingsBook.
-func (s *Service) PutProvider(ctx context.Context, author, name string, p *api.ProviderChange) error {
+// PutProvider implements SettingsBook.
+func (s *Service) PutProvider(ctx context.Context, author, name string, p *ProviderChange) error {
 	if provider.ByName(name) == nil {
 		return huma.Error404NotFound(fmt.Sprintf("there is no provider %q; weir knows %s", name,
 			strings.Join(provider.Names(), ", ")))
@@ -124,9 +123,9 @@ func (s *Service) PutProvider(ctx context.Context, author, name string, p *api.P
 	})
 }
 
-func (s *Service) describeProviders(v *values) (all []api.ProviderSettings) {
+func (s *Service) describeProviders(v *values) (all []ProviderSettings) {
 	for _, name := range provider.Names() {
-		p := api.ProviderSettings{Name: name, Locked: s.providerOrigin(name)}
+		p := ProviderSettings{Name: name, Locked: s.providerOrigin(name)}
 		p.HasSecret = p.Locked != "" || v.providers[name] != nil
 		p.Worked, p.Problem = s.health(providerID(name, v))
 		if _, err := s.Secrets(name); err != nil && p.Locked == "" {

@@ -23,7 +23,7 @@ import (
 	"weir/topology/event"
 	"weir/topology/retry"
 	"weir/topology/sheet"
-	"weir/views/api"
+
 	"weir/views/query"
 )
 
@@ -165,7 +165,7 @@ func (s *Service) table(source string) *rateTable {
 	return s.rates[source]
 }
 
-// PutRates implements api.SettingsBook.
+// PutRates implements SettingsBook.
 func (s *Service) PutRates(ctx context.Context, author string, file []byte) error {
 	if origin := s.locked()[ratesID]; origin != "" {
 		return lockedError("exchange rates", origin)
@@ -273,13 +273,13 @@ func (s *Service) downloadECB(ctx context.Context) ([]byte, error) {
 	return bytes.Join(lines[:min(len(lines), ecbLines)], nil), err
 }
 
-func (s *Service) describeRates(v *values) []api.RatesInfo {
-	all := []api.RatesInfo{}
+func (s *Service) describeRates(v *values) []RatesInfo {
+	all := []RatesInfo{}
 	if s.locked()[ratesID] != "" {
 		return all
 	}
 	for _, source := range v.rateSources() {
-		info := api.RatesInfo{Source: source, Currencies: []string{}}
+		info := RatesInfo{Source: source, Currencies: []string{}}
 		_, info.Problem = s.health(source)
 		if t := s.table(source); t == nil {
 			info.Problem = "this server hasn't read them yet"

@@ -16,7 +16,7 @@ import (
 
 	"weir/configs"
 	"weir/topology/spelling"
-	"weir/views/api"
+
 	"weir/views/webhook"
 )
 
@@ -82,7 +82,7 @@ func (s *Service) Subscribers() []webhook.Receiver {
 	return all
 }
 
-// NotifiesIncidents implements api.SettingsBook.
+// NotifiesIncidents implements SettingsBook.
 func (s *Service) NotifiesIncidents() bool {
 	return slices.ContainsFunc(s.Subscribers(), func(r webhook.Receiver) bool { return r.IncidentsGroup() != "" })
 }
@@ -132,8 +132,8 @@ func noReceiver(name string) error {
 	return huma.Error404NotFound(fmt.Sprintf("there is no receiver %q; GET /v1/settings lists all of them", name))
 }
 
-// PutReceiver implements api.SettingsBook.
-func (s *Service) PutReceiver(ctx context.Context, author, name string, c *api.ReceiverChange) error {
+// PutReceiver implements SettingsBook.
+func (s *Service) PutReceiver(ctx context.Context, author, name string, c *ReceiverChange) error {
 	return s.change(ctx, author, func(e *edit) error {
 		old, exists := e.receivers[name]
 		switch _, isConfigured := s.configured(name); {
@@ -157,7 +157,7 @@ func (s *Service) PutReceiver(ctx context.Context, author, name string, c *api.R
 }
 
 // changedReceiver checks a change, and returns the receiver after it. The old one is zero if there was none.
-func (s *Service) changedReceiver(name string, old receiver, c *api.ReceiverChange, now time.Time) (receiver, error) {
+func (s *Service) changedReceiver(name string, old receiver, c *ReceiverChange, now time.Time) (receiver, error) {
 	var was destination
 	if old.Format == c.Format {
 		_ = s.box.open(receiverPrefix+name, old.Secrets, &was) // what can't be read must be entered again
@@ -198,21 +198,21 @@ func (s *Service) changedReceiver(name string, old receiver, c *api.ReceiverChan
 	return next, err
 }
 
-// TestReceiver implements api.SettingsBook.
-func (s *Service) TestReceiver(ctx context.Context, name string) (_ api.ReceiverTest, err error) {
+// TestReceiver implements SettingsBook.
+func (s *Service) TestReceiver(ctx context.Context, name string) (_ ReceiverTest, err error) {
 	r, exists := s.configured(name)
 	id := receiverPrefix + name
 	if stored, isStored := s.values.Load().receivers[name]; isStored {
 		if r, err = s.open(name, stored); err != nil {
-			return api.ReceiverTest{Reply: err.Error()}, nil
+			return ReceiverTest{Reply: err.Error()}, nil
 		}
 		id = stored.id(name)
 	} else if !exists {
-		return api.ReceiverTest{}, noReceiver(name)
+		return ReceiverTest{}, noReceiver(name)
 	}
 	answers, err := webhook.Try(ctx, r, s.cfg.Serve.PublicURL)
 	if err != nil {
-		return api.ReceiverTest{Reply: err.Error()}, nil
+		return ReceiverTest{Reply: err.Error()}, nil
 	}
 	a := answers[max(0, slices.IndexFunc(answers, func(a webhook.Answer) bool { return !a.Accepted() }))]
 	s.noteAnswer(ctx, id, a)
@@ -220,14 +220,14 @@ func (s *Service) TestReceiver(ctx context.Context, name string) (_ api.Receiver
 	if body := strings.Join(strings.Fields(strings.ToValidUTF8(a.Body, "")), " "); body != "" && !a.Accepted() {
 		reply += ": " + body
 	}
-	return api.ReceiverTest{Accepted: a.Accepted(), Reply: spelling.Shorten(reply, maxReply)}, nil
+	return ReceiverTest{Accepted: a.Accepted(), Reply: spelling.Shorten(reply, maxReply)}, nil
 }
 
-func (s *Service) describeReceivers(v *values) []api.ReceiverSettings {
-	all := []api.ReceiverSettings{}
-	describe := func(name, id string, r webhook.Receiver) *api.ReceiverSettings {
+func (s *Service) describeReceivers(v *values) []ReceiverSettings {
+	all := []ReceiverSettings{}
+	describe := func(name, id string, r webhook.Receiver) *ReceiverSettings {
 		r = r.Filled()
-		out := api.ReceiverSettings{Name: name, Format: string(r.Format), From: r.From, To: append([]string{}, r.To...),
+		out := ReceiverSettings{Name: name, Format: string(r.Format), From: r.From, To: append([]string{}, r.To...),
 			Events: r.Events, MinSeverity: r.MinSeverity}
 		out.Worked, out.Problem = s.health(id)
 		all = append(all, out)

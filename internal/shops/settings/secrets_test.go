@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"weir/internal/app/env"
-	"weir/views/api"
 )
 
 func TestSecretsSurviveChangesOfTheKeyOnAllServers(t *testing.T) {
@@ -21,7 +20,7 @@ func TestSecretsSurviveChangesOfTheKeyOnAllServers(t *testing.T) {
 		got, err := s.Secrets("woocommerce")
 		return err == nil && got[0] == "signing secret", logged.String()
 	}
-	entered := &api.ProviderChange{Secret: "signing secret"}
+	entered := &ProviderChange{Secret: "signing secret"}
 	c.must(c.server("first").PutProvider(t.Context(), "ann", "woocommerce", entered))
 
 	opens, log := start("second", KeyOf("unused"))
@@ -53,7 +52,7 @@ func TestATrialReachesNothingFromTheDashboard(t *testing.T) {
 	s, public := c.server("key"), netip.MustParseAddr("8.8.8.8") // only asked about, never dialled
 	s.ecbURL = ""
 	c.must(s.PutReceiver(t.Context(), "ann", "team",
-		&api.ReceiverChange{Format: "slack", URL: "https://hooks.example.com/x", Events: []string{"cases"}}))
+		&ReceiverChange{Format: "slack", URL: "https://hooks.example.com/x", Events: []string{"cases"}}))
 	s.cfg.IsTrial = true
 	for what, err := range map[string]error{"receiver": s.Receivers()[0].MayReach(public),
 		"connection": s.Guard(Connection{})(public), "new connection": s.MayConnect("https://shop.example.com")} {
@@ -61,7 +60,7 @@ func TestATrialReachesNothingFromTheDashboard(t *testing.T) {
 			t.Errorf("%s: %v", what, err)
 		}
 	}
-	c.refuses(s.Change(t.Context(), "ann", api.SettingsChange{BaseCurrency: new("EUR"), ECBRates: new(true)}), "trial")
+	c.refuses(s.Change(t.Context(), "ann", SettingsChange{BaseCurrency: new("EUR"), ECBRates: new(true)}), "trial")
 	c.must(s.change(t.Context(), "ann", func(e *edit) error { e.set(ecbID, true); return nil })) // as in the backup
 	c.must(s.FetchRates(t.Context()))
 	if _, problem := s.health(ecb); problem != "" {

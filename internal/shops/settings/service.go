@@ -18,7 +18,6 @@ import (
 	"weir/topology/client"
 	"weir/topology/compacted"
 	"weir/topology/rulebook"
-	"weir/views/api"
 	"weir/views/books"
 	"weir/views/query"
 )
@@ -39,7 +38,7 @@ type Service struct {
 
 	values atomic.Pointer[values]
 	shop   atomic.Pointer[query.Shop]
-	orders atomic.Value // an api.Orders, on view servers
+	orders atomic.Value // an route.Orders, on view servers
 
 	mu        sync.Mutex
 	changed   chan struct{}         // closed and replaced on each new revision
@@ -50,7 +49,7 @@ type Service struct {
 }
 
 var (
-	_ api.SettingsBook      = (*Service)(nil)
+	_ SettingsBook          = (*Service)(nil)
 	_ configs.StoredSecrets = (*Service)(nil)
 )
 
@@ -163,7 +162,7 @@ func runUntilChanged[T any](ctx context.Context, s *Service, value func() T, run
 
 // change stores what a function makes of the newest revision. It is called again if somebody else was faster.
 func (s *Service) change(ctx context.Context, author string, apply func(*edit) error) error {
-	err := s.book.Change(ctx, api.RuleChange{Author: author, On: -1}, func(b rulebook.Book) (rulebook.Document, error) {
+	err := s.book.Change(ctx, books.RuleChange{Author: author, On: -1}, func(b rulebook.Book) (rulebook.Document, error) {
 		before, err := read(b)
 		if err != nil {
 			return b.Document, err
@@ -178,15 +177,15 @@ func (s *Service) change(ctx context.Context, author string, apply func(*edit) e
 	return err
 }
 
-// History implements api.SettingsBook.
+// History implements SettingsBook.
 func (s *Service) History(ctx context.Context) ([]rulebook.Book, error) { return s.book.History(ctx) }
 
-// Describe implements api.SettingsBook.
-func (s *Service) Describe() api.Settings {
+// Describe implements SettingsBook.
+func (s *Service) Describe() Settings {
 	v, shop := s.values.Load(), s.Shop()
-	out := api.Settings{Revision: v.revision, TimeZone: v.timeZone, BaseCurrency: s.currencyOf(v), Locked: s.locked(),
+	out := Settings{Revision: v.revision, TimeZone: v.timeZone, BaseCurrency: s.currencyOf(v), Locked: s.locked(),
 		Holidays: append([]string{}, shop.Holidays...), Rates: s.describeRates(v), Receivers: s.describeReceivers(v),
-		Providers: s.describeProviders(v), Setup: api.Setup{Hidden: v.isSetupHidden}, Name: s.name(v)}
+		Providers: s.describeProviders(v), Setup: Setup{Hidden: v.isSetupHidden}, Name: s.name(v)}
 	if out.Locked[timeZoneID] != "" {
 		out.TimeZone = shop.Location().String()
 	}

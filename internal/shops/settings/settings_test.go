@@ -17,7 +17,7 @@ import (
 	"weir/configs"
 	"weir/topology/broker"
 	"weir/topology/event"
-	"weir/views/api"
+
 	"weir/views/books"
 	"weir/views/query"
 )
@@ -72,7 +72,7 @@ func (c cluster) converts(s *Service, currency string, want int64) {
 
 func TestAConfiguredValueWinsAndIsLocked(t *testing.T) {
 	c := newCluster(t)
-	c.must(c.server("key").Change(t.Context(), "ann", api.SettingsChange{TimeZone: new("Asia/Tokyo"),
+	c.must(c.server("key").Change(t.Context(), "ann", SettingsChange{TimeZone: new("Asia/Tokyo"),
 		BaseCurrency: new("jpy"), Holidays: &[]string{"2027-01-01", "2026-12-31", "2027-01-01"}}))
 
 	s := c.server("key", "WEIR_SHOP_TIME_ZONE=Europe/Berlin")
@@ -81,9 +81,9 @@ func TestAConfiguredValueWinsAndIsLocked(t *testing.T) {
 		shown.TimeZone != "Europe/Berlin" || len(shown.Locked) != 1 {
 		t.Errorf("got %+v, shown as %+v", shop, shown)
 	}
-	c.refuses(s.Change(t.Context(), "ann", api.SettingsChange{TimeZone: new("UTC")}), "env WEIR_SHOP_TIME_ZONE")
-	c.refuses(s.Change(t.Context(), "ann", api.SettingsChange{Holidays: &[]string{"24.12."}}), "isn't a date")
-	c.must(s.Change(t.Context(), "ann", api.SettingsChange{SetupHidden: new(true)}))
+	c.refuses(s.Change(t.Context(), "ann", SettingsChange{TimeZone: new("UTC")}), "env WEIR_SHOP_TIME_ZONE")
+	c.refuses(s.Change(t.Context(), "ann", SettingsChange{Holidays: &[]string{"24.12."}}), "isn't a date")
+	c.must(s.Change(t.Context(), "ann", SettingsChange{SetupHidden: new(true)}))
 	if s.Shop() != shop {
 		t.Error("an unrelated change makes the normal ranges learn again")
 	}
@@ -108,11 +108,11 @@ func TestRatesFollowTheBaseCurrency(t *testing.T) {
 	own := []byte("date,currency,rate\n2026-03-01,CHF,2\n")
 
 	c.refuses(s.PutRates(ctx, "ann", own), "need a base currency")
-	c.must(s.Change(ctx, "ann", api.SettingsChange{BaseCurrency: new("USD")}))
+	c.must(s.Change(ctx, "ann", SettingsChange{BaseCurrency: new("USD")}))
 	isDown.Store(true)
-	c.refuses(s.Change(ctx, "ann", api.SettingsChange{ECBRates: new(true)}), "nothing was changed")
+	c.refuses(s.Change(ctx, "ann", SettingsChange{ECBRates: new(true)}), "nothing was changed")
 	isDown.Store(false)
-	c.must(s.Change(ctx, "ann", api.SettingsChange{ECBRates: new(true)}))
+	c.must(s.Change(ctx, "ann", SettingsChange{ECBRates: new(true)}))
 	c.converts(s, "EUR", 125_00)
 	c.converts(s, "CHF", 250_00)
 	c.converts(s, "BRL", 0)
@@ -123,9 +123,9 @@ func TestRatesFollowTheBaseCurrency(t *testing.T) {
 	c.converts(s, "CHF", 50_00)
 	c.converts(s, "GBP", 156_25)
 
-	c.must(s.Change(ctx, "ann", api.SettingsChange{BaseCurrency: new("GBP")}))
+	c.must(s.Change(ctx, "ann", SettingsChange{BaseCurrency: new("GBP")}))
 	c.converts(s, "CHF", 160_00) // the upload knows nothing about pounds
-	c.must(s.Change(ctx, "ann", api.SettingsChange{BaseCurrency: new("CHF"), ECBRates: new(false)}))
+	c.must(s.Change(ctx, "ann", SettingsChange{BaseCurrency: new("CHF"), ECBRates: new(false)}))
 	c.converts(s, "USD", 200_00)
 	c.converts(s, "EUR", 0)
 	c.must(s.PutRates(ctx, "ann", nil))
@@ -137,12 +137,12 @@ func TestRatesFollowTheBaseCurrency(t *testing.T) {
 func TestSecretsAreNeitherStoredNorShownNorSentElsewhere(t *testing.T) {
 	c := newCluster(t)
 	s, ctx := c.server("key"), t.Context()
-	mail := api.ReceiverChange{Format: "email", URL: "smtp://ann@mail.example.com", Secret: new("canary p@ss"),
+	mail := ReceiverChange{Format: "email", URL: "smtp://ann@mail.example.com", Secret: new("canary p@ss"),
 		From: "weir@example.com", To: []string{"ann@example.com"}, Events: []string{"cases"}}
 	c.must(s.PutReceiver(ctx, "ann", "mail", &mail))
-	c.must(s.PutReceiver(ctx, "ann", "chat", &api.ReceiverChange{Format: "slack", Events: []string{"incidents"},
+	c.must(s.PutReceiver(ctx, "ann", "chat", &ReceiverChange{Format: "slack", Events: []string{"incidents"},
 		URL: "https://hooks.example.com/canary"}))
-	c.must(s.PutProvider(ctx, "ann", "stripe", &api.ProviderChange{Secret: " whsec_canary\n"}))
+	c.must(s.PutProvider(ctx, "ann", "stripe", &ProviderChange{Secret: " whsec_canary\n"}))
 	history, err := s.History(ctx)
 	c.must(err)
 	if all, _ := json.Marshal([]any{history, s.Describe()}); bytes.Contains(all, []byte("canary")) {
@@ -183,7 +183,7 @@ func TestTheShopGoesByItsNameOrByItsStore(t *testing.T) {
 	}
 	connect := func(provider, id, title string) {
 		c.must(s.change(t.Context(), "ann", func(e *edit) error {
-			return s.setConnection(e, Connection{ID: id, Provider: provider, Account: api.ConnectionAccount{Title: title}})
+			return s.setConnection(e, Connection{ID: id, Provider: provider, Account: ConnectionAccount{Title: title}})
 		}))
 	}
 	expect(s, "")
@@ -191,9 +191,9 @@ func TestTheShopGoesByItsNameOrByItsStore(t *testing.T) {
 	expect(s, "Mugs Ltd")
 	connect("shopify", "mugs.example", "Mugs")
 	expect(s, "Mugs")
-	c.must(s.Change(t.Context(), "ann", api.SettingsChange{Name: new(" Mugs\r\n& more ")}))
+	c.must(s.Change(t.Context(), "ann", SettingsChange{Name: new(" Mugs\r\n& more ")}))
 	expect(c.server("key"), "Mugs & more")
 	configured := c.server("key", "WEIR_SHOP_NAME=Pots")
 	expect(configured, "Pots")
-	c.refuses(configured.Change(t.Context(), "ann", api.SettingsChange{Name: new("Pans")}), "shop.name")
+	c.refuses(configured.Change(t.Context(), "ann", SettingsChange{Name: new("Pans")}), "shop.name")
 }

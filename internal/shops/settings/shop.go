@@ -12,8 +12,8 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"weir/topology/event"
-	"weir/views/api"
 	"weir/views/query"
+	"weir/views/route"
 	"weir/views/webhook"
 )
 
@@ -47,12 +47,12 @@ func (s *Service) Sender() webhook.Shop {
 			store = cmp.Or(store, c.Account.Title, c.Account.ID)
 		}
 	}
-	orders, _ := s.orders.Load().(api.Orders)
+	orders, _ := s.orders.Load().(route.Orders)
 	return webhook.Shop{Name: cmp.Or(s.name(v), store, account), Zone: s.Shop().Zone, Orders: orders}
 }
 
 // NameOrdersFrom lets this process's notifications call orders by their numbers.
-func (s *Service) NameOrdersFrom(orders api.Orders) { s.orders.Store(orders) }
+func (s *Service) NameOrdersFrom(orders route.Orders) { s.orders.Store(orders) }
 
 // locked returns where each value comes from that the dashboard can't change.
 func (s *Service) locked() map[string]string {
@@ -97,8 +97,8 @@ func (s *Service) shopOf(v *values) (_ *query.Shop, err error) {
 	return &shop, nil
 }
 
-// Change implements api.SettingsBook.
-func (s *Service) Change(ctx context.Context, author string, c api.SettingsChange) error {
+// Change implements SettingsBook.
+func (s *Service) Change(ctx context.Context, author string, c SettingsChange) error {
 	changes, err := changesOf(c)
 	if err != nil {
 		return huma.Error422UnprocessableEntity(err.Error())
@@ -131,7 +131,7 @@ func (s *Service) Change(ctx context.Context, author string, c api.SettingsChang
 var errNoCurrency = huma.Error422UnprocessableEntity("exchange rates need a base currency; choose one first")
 
 // changesOf checks a change, and returns its values by the id of their entries.
-func changesOf(c api.SettingsChange) (_ map[string]any, err error) {
+func changesOf(c SettingsChange) (_ map[string]any, err error) {
 	changes := map[string]any{}
 	if c.Name != nil {
 		changes[nameID] = strings.Join(strings.Fields(*c.Name), " ")

@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"weir/internal/app/pipeline"
 	"weir/internal/dev/testkit/scenario"
 	"weir/internal/dev/testkit/simulated"
+	"weir/internal/operate/deadletters"
 	"weir/topology"
 	"weir/topology/broker"
 	"weir/topology/event"
@@ -197,7 +197,7 @@ func injected(t *testing.T, w *Weir) []sim.Record {
 
 // replay replays n dead letters, as `weir dead-letters replay --reason panic` does, and waits until they are processed.
 func replay(t *testing.T, w *Weir, n int) {
-	letters, err := pipeline.DeadLetters(&w.config, w.adm, w.place.Logger)
+	letters, err := deadletters.Open(&w.config, w.adm, w.place.Logger)
 	if err != nil {
 		t.Fatal(err)
 	}

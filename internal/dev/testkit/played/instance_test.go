@@ -8,6 +8,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"weir/configs"
+	"weir/internal/app/core"
 	"weir/internal/app/pipeline"
 	"weir/processors/orders"
 	"weir/topology"
@@ -65,7 +66,7 @@ func (in *instance) stop() error {
 }
 
 func (w *Weir) runtimes(in *instance) ([]*engine.Runtime, error) {
-	deps := pipeline.Deps{Logger: w.place.Logger.With("instance", in.name), Registry: in.registry, Rules: w.rules,
+	deps := core.Deps{Logger: w.place.Logger.With("instance", in.name), Registry: in.registry, Rules: w.rules,
 		Metrics: w.metrics.Current, Fault: w.place.Fault}
 	together, apart := in.config, in.config
 	together.Groups, apart.Groups = nil, nil
@@ -90,7 +91,7 @@ func (w *Weir) runtimes(in *instance) ([]*engine.Runtime, error) {
 }
 
 // ownOrders is group orders with settings that the configuration has no keys for.
-func (w *Weir) ownOrders(in *instance, deps pipeline.Deps) (*engine.Runtime, error) {
+func (w *Weir) ownOrders(in *instance, deps core.Deps) (*engine.Runtime, error) {
 	c := &in.config
 	inputs, err := c.Inputs()
 	if err != nil {

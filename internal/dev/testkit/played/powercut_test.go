@@ -24,6 +24,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"weir/configs"
+	"weir/internal/app/core"
 	"weir/internal/app/pipeline"
 	"weir/topology"
 	"weir/topology/broker"
@@ -174,7 +175,7 @@ func (c shortFetches) Write(request []byte) (int, error) {
 }
 
 func (s *cutShop) startGroups(log *slog.Logger) (stop func()) {
-	runtimes, err := pipeline.Processors(&s.config, pipeline.Deps{Logger: log, Registry: prometheus.NewRegistry()})
+	runtimes, err := pipeline.Processors(&s.config, core.Deps{Logger: log, Registry: prometheus.NewRegistry()})
 	s.must(err)
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)

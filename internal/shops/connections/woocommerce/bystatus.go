@@ -13,7 +13,6 @@ import (
 
 	"weir/internal/shops/connections"
 	"weir/topology/event/provider"
-	"weir/views/api"
 )
 
 // unregistered stands for all statuses of deactivated plugins.
@@ -35,7 +34,7 @@ type statusCursor struct {
 
 // ByStatus implements connections.StatusReader. It reads one status at a time.
 func (r *reader) ByStatus(ctx context.Context, text string, from, before time.Time) (
-	page connections.Page, statuses []api.CustomStatus, err error,
+	page connections.Page, statuses []connections.CustomStatus, err error,
 ) {
 	c := statusCursor{Read: map[string]int64{}, Unregistered: map[string]int{}}
 	if err := json.Unmarshal([]byte(cmp.Or(text, "{}")), &c); err != nil {
@@ -74,12 +73,12 @@ func (r *reader) ByStatus(ctx context.Context, text string, from, before time.Ti
 	cursor, _ := json.Marshal(c) // its times were parsed with four-digit years
 	page.Cursor = string(cursor)
 	for _, s := range custom {
-		statuses = append(statuses, api.CustomStatus{Status: string(s.Slug), Name: html.UnescapeString(string(s.Name)),
+		statuses = append(statuses, connections.CustomStatus{Status: string(s.Slug), Name: html.UnescapeString(string(s.Name)),
 			Orders: new(int(s.Total.integer()))})
 	}
 	for _, status := range slices.Sorted(maps.Keys(c.Unregistered)) {
 		if _, isRegistered := wanted[status]; !isRegistered {
-			statuses = append(statuses, api.CustomStatus{Status: status, Orders: new(c.Unregistered[status])})
+			statuses = append(statuses, connections.CustomStatus{Status: status, Orders: new(c.Unregistered[status])})
 		}
 	}
 	return page, statuses, err

@@ -1,0 +1,57 @@
+// Package livepush connects views/live to the tables and to the other features' rows.
+package livepush
+
+import (
+	"net/http"
+
+	"weir/internal/app/core"
+	"weir/internal/figures/orders"
+	"weir/internal/fraud"
+	"weir/topology/access"
+	"weir/topology/table"
+	"weir/views/assessments"
+	"weir/views/live"
+	"weir/views/queue"
+	"weir/views/route"
+	"weir/views/status"
+)
+
+// NewFeature returns the feature that pushes changes to clients.
+func NewFeature(c *core.Server, shown *orders.Routes, cases *fraud.Cases, answers assessments.Assessments) route.Feature {
+	serve, tables := &c.Config.Serve, c.Tables
+	rows := Rows{Masks: c.Masks,
+		Orders:      func() *orders.Routes { return shown },
+		Status:      func() *status.Routes { return c.Health },
+		Cases:       func() *queue.Service { return cases.Queue.Cases },
+		Assessments: func() assessments.Assessments { return answers }}
+	cfg := live.Config{Limits: live.DefaultLimits(), Watched: c.Hurry.Watch, AllowedOrigins: c.Routes.Origins,
+		Build: c.Routes.Version, Logger: c.Logger, Registry: c.LiveStats,
+		Freshness: func() live.Freshness { return live.FreshnessOf(tables.Metrics.Progress()) }}
+	cfg.Limits.Connections, cfg.Limits.PerAddress = serve.Connections, serve.ConnectionsPerAddress
+	cfg.Limits.PerClient = serve.SubscriptionsPerClient
+	cfg.Topics, cfg.Private = rows.Topics(c.Routes.Privacy, tables.Alerts,
+		live.MetricTopics{Catalogue: c.Catalogue, Source: tables.Metrics})
+	if c.Routes.SignIn != nil {
+		cfg.Authorize = c.Routes.SignIn.Authorize
+	}
+	if c.Auditor != nil {
+		cfg.Subscribed = c.Auditor.Subscribed
+	}
+	hub := live.New(cfg)
+	hub.Follow(c.Routes)
+	cases.OnChange = func() { hub.AlertsChanged(); hub.FindingsChanged() }
+	tables.Metrics.Subscribe(hub)
+	tables.Orders.Subscribe(hub.Orders())
+	tables.Alerts.Subscribe(hub.AlertsChanged)
+	tables.Alerts.Observe(func(string, *table.Case) { hub.FindingsChanged() })
+	return route.Feature{Name: "live push", Routes: func(r route.Router) { Handle(r, hub) },
+		Tasks: []route.Task{{Name: "live push", Run: hub.Run}}}
+}
+
+// Handle adds the paths of live push. The hub checks who connects, because browsers send tokens after the request.
+func Handle(r route.Router, hub http.Handler) {
+	for _, path := range live.Paths() {
+		r.HandleForMasked(access.Anyone, "GET "+path, hub)
+	}
+	r.HandleForMasked(access.Anyone, "POST "+live.StreamPath, hub)
+}

@@ -1,0 +1,29 @@
+package livepush
+
+import (
+	"net/http"
+	"testing"
+
+	"weir/views/live"
+	"weir/views/personal"
+	"weir/views/route"
+)
+
+func TestEveryLiveTopicIsMasked(t *testing.T) {
+	mask, err := personal.New("a test's secret")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, private := Rows{}.Topics(&route.Privacy{Mask: mask}, nil, live.MetricTopics{})
+	for name := range live.LeastRoles() {
+		if private.Topics.(maskedTopics)[name] == nil {
+			t.Errorf("the live topic %s is missing in maskedTopics", name)
+		}
+	}
+}
+
+func TestUndeclaredTopicsAreRefused(t *testing.T) {
+	if _, err := (maskedTopics{}).Open("novel/1", nil); err.(*live.Problem).Status != http.StatusForbidden {
+		t.Errorf("an undeclared topic: %v", err)
+	}
+}

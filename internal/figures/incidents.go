@@ -1,0 +1,50 @@
+package figures
+
+import (
+	"slices"
+
+	"weir/internal/app/core"
+	"weir/topology/rulebook"
+	"weir/views/incidents"
+	"weir/views/monitors"
+	"weir/views/normal"
+	"weir/views/route"
+)
+
+// NewIncidents returns the feature that says whether the shop sells normally and whether its monitors hold, and its
+// service. Further incidents come from problems, which may be nil.
+func NewIncidents(c *core.Server, problems func() ([]incidents.Problem, bool)) (route.Feature, *incidents.Service) {
+	cfg, ranges := c.Config, c.Questions.Ranges
+	watcher := monitors.NewWatcher(monitors.Source{Catalogue: c.Catalogue, Metrics: c.Tables.Metrics, Ranges: ranges,
+		Figures: c.Questions.OpenFigures}, cfg.Monitors.Interval, c.Logger)
+	settings := normal.Settings{FalseAlarms: cfg.Monitors.FalseAlarms, Least: float64(cfg.Monitors.Least)}
+	checks := incidents.Config{Kafka: cfg.Kafka, Topic: cfg.IncidentsTopic(), Events: cfg.IncidentEventsTopic(),
+		Catalogue: c.Catalogue, Metrics: c.Tables.Metrics, Logger: c.Logger, Every: cfg.Monitors.Interval,
+		Session: cfg.SessionTimeout, Ranges: ranges, Problems: problems,
+		Monitors:    func() []incidents.Monitor { return nil },
+		NewDetector: func() incidents.Detector { return normal.NewDetector(c.Catalogue, settings) }}
+	if c.Demo {
+		checks.IsDemoLoading = c.DemoShop.IsLoading
+	}
+	if c.DemoShop != nil {
+		checks.Past.From, checks.Past.To = c.DemoShop.PastIncident()
+	}
+	routes := &incidents.Routes{Server: c.Routes, HasMonitor: func(string) bool { return false }}
+	watched := &monitors.Routes{Server: c.Routes, Ranges: ranges, Figures: c.Questions.OpenFigures,
+		NotifiesIncidents: func() bool {
+			return cfg.NotifiesIncidents() || c.Settings != nil && c.Settings.NotifiesIncidents()
+		}}
+	tasks := []route.Task{{Name: "monitors on facts", Run: watcher.Run}}
+	if book := c.MonitorBook; book != nil {
+		newest := func() *rulebook.Book { newest, _ := book.Newest(); return &newest }
+		checks.Monitors = func() []incidents.Monitor { return watcher.Active(*newest()) }
+		routes.HasMonitor = func(id string) bool { return slices.Contains(newest().Document.IDs(), id) }
+		watched.MonitorBook, tasks = book, append(tasks, route.Task{Name: rulebook.Monitors.String(), Run: book.Run})
+	}
+	service := incidents.New(checks)
+	c.Register(service)
+	routes.Incidents, routes.Service = service, service
+	watched.Incidents, watched.Problems = service, service.MonitorProblems
+	return core.Join("incidents", []route.Feature{routes.Feature(), watched.Feature()},
+		append(tasks, route.Task{Name: "incidents", Run: service.Run})...), service
+}

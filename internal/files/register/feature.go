@@ -1,0 +1,56 @@
+package register
+
+import (
+	"context"
+	"path/filepath"
+	"time"
+
+	"weir/internal/app/core"
+	"weir/internal/figures/facts"
+	"weir/internal/figures/facts/figures"
+	"weir/internal/support/bodies"
+	"weir/topology"
+	"weir/views/imports"
+	"weir/views/route"
+)
+
+// NewFeature returns the feature that imports files, lists the imports and takes them back. Events sent after
+// countedAt may still be hidden.
+func NewFeature(c *core.Server, events bodies.Events, countedAt func() time.Time) (route.Feature, *Service) {
+	cfg := c.Config
+	// This waits until the server's metrics and features have everything that the orders group has committed.
+	awaitFigures := func(ctx context.Context) error {
+		if c.Rules != nil { // otherwise no group computes features
+			if err := c.Status.Await(ctx); err != nil {
+				return err
+			}
+		}
+		return c.Status.AwaitCopyOfMetrics(ctx)
+	}
+	service := New(Config{Kafka: cfg.Kafka, Topic: cfg.BookTopic(topology.Imports), Retention: cfg.Orders.Retention,
+		Orders: c.Tables.Orders, AwaitFigures: awaitFigures, Erasures: c.Tables.Orders.Erasures,
+		Send: Forward(cfg.Kafka, cfg.Names().In(topology.Forwarded)), Logger: c.Logger, Now: time.Now})
+	c.Questions.Unchecked = func() figures.Unchecked { return Periods(service.Unchecked()) }
+
+	uploads := imports.NewUploads(filepath.Join(cfg.DataDir, "uploads"), c.Logger)
+	if uploads.Tables = cfg.Tables; c.Settings != nil {
+		uploads.ShopZone = func() string { return c.Settings.Shop().Location().String() }
+	}
+	routes := &imports.Routes{Server: c.Routes, Uploads: uploads, Register: service, Events: events, CountedAt: countedAt,
+		OrderRetention: cfg.Orders.Retention, Demo: c.DemoShop != nil, UpFolder: c.UpFolder,
+		DeadLetters: func(ctx context.Context) (int64, error) {
+			current, err := c.Status.Status(ctx)
+			return current.Dead, err
+		}}
+	return core.Join("imports", []route.Feature{routes.Feature()}, route.Task{Name: "uploads", Run: uploads.Run},
+		route.Task{Name: "imports", Run: service.Follow}, route.Task{Name: "undoing imports", Run: service.RunUndos},
+	), service
+}
+
+// Periods returns the periods that some imports cover.
+func Periods(records []imports.Record) (periods []facts.Period) {
+	for _, r := range records {
+		periods = append(periods, facts.Period{From: r.First.UnixMilli(), To: r.Last.UnixMilli() + 1})
+	}
+	return periods
+}

@@ -1,0 +1,59 @@
+package fraud
+
+import (
+	"weir/internal/app/core"
+	"weir/topology"
+	"weir/topology/event"
+	"weir/views"
+	"weir/views/decide"
+	"weir/views/route"
+	"weir/views/status"
+	"weir/views/triage"
+	"weir/views/verdict"
+	"weir/views/verdict/push"
+)
+
+// Verdicts is the feature that says whether an order may be shipped.
+type Verdicts struct {
+	route.Feature
+	Judge     *verdict.Judge      // nil if there are no rules
+	Stream    *status.OrderStream // what requests for verdicts wait on
+	Enforcers *triage.Enforcers   // what enforces holds; nil if the server has no lists
+}
+
+// NewVerdicts returns the feature of verdicts.
+func NewVerdicts(c *core.Server) *Verdicts {
+	cfg, tables, parsers := c.Config, c.Tables, map[string]*event.Parser{}
+	for _, in := range c.Inputs {
+		parsers[in.Topic] = in.Parser
+	}
+	v := &Verdicts{Stream: status.NewOrderStream(c.Status, c.Kafka, parsers)}
+	if c.Rules != nil {
+		v.Judge = &verdict.Judge{Rows: views.VerdictRows{Views: tables}, Rules: c.Rules, Observe: cfg.Decide.Observing(),
+			Thresholds: decide.Thresholds(cfg.Decide.Thresholds), HoldEarlier: cfg.Decide.HoldEarlier,
+			MayLackAlerts: tables.Alerts.MayLack, Lists: c.Lists, Within: cfg.Verdicts.Within,
+			Listed: c.Lists.Lookup, Skipped: tables.HasSkipped, LacksRefused: tables.LacksRefused}
+	}
+	routes := &verdict.Routes{Server: c.Routes, Verdicts: v.Judge, Stream: v.Stream}
+	if shop := c.DemoShop; c.ListStore != nil {
+		v.Enforcers = &triage.Enforcers{Observing: cfg.Decide.Observing(), Lists: c.Lists, Add: c.ListStore.Add,
+			Demo: shop != nil && !shop.Stopped && !shop.IsLegacy()}
+		routes.NoteAsked = v.Enforcers.NoteAsked
+	}
+	v.Feature = routes.Feature()
+	return v
+}
+
+// NewStatuses returns the feature that records risk statuses, and its hook for a checkout's answers. It runs on the
+// server for which leads is true, so it needs no election of its own.
+func NewStatuses(c *core.Server, judge *verdict.Judge, leads func() bool) (_ route.Feature, answered func(string)) {
+	if judge == nil {
+		return route.Feature{Name: "risk statuses"}, nil
+	}
+	recorder := push.NewRecorder(push.RecorderConfig{Kafka: c.Config.Kafka, Views: c.Tables, Judge: judge, Leads: leads,
+		Topic: c.Config.Names().In(topology.Forwarded), Logger: c.Logger})
+	c.Register(recorder)
+	c.Status.Probes.AreStatusesBehind, c.Status.Probes.Leads = recorder.IsBehind, leads
+	c.Routes.StatusesLag = push.NewProbe(c.Tables, judge).StatusesLag
+	return core.Background("risk statuses", recorder.Run), recorder.NoteAnswer
+}

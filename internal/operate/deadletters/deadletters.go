@@ -1,0 +1,96 @@
+// Package deadletters opens the dead letters of an installation, for the view server and for `weir dead-letters`.
+package deadletters
+
+import (
+	"errors"
+	"log/slog"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+
+	"weir/configs"
+	"weir/internal/app/core"
+	"weir/internal/shops/settings"
+	"weir/topology"
+	"weir/topology/event"
+	"weir/topology/schema/frame"
+	"weir/views/deadletter"
+	"weir/views/route"
+	"weir/views/webhook"
+)
+
+// NewFeature returns the feature that lists and replays dead letters.
+func NewFeature(c *core.Server) route.Feature {
+	letters := open(c.Config, c.Inputs, c.Admin, c.Logger, c.Settings)
+	return (&deadletter.Routes{Server: c.Routes, Letters: letters}).Feature()
+}
+
+// Open reads and replays the dead letters of an installation. What can be replayed is what its parsers would take now.
+func Open(cfg *configs.Config, adm *kadm.Client, log *slog.Logger) (*deadletter.Reader, error) {
+	inputs, err := cfg.Inputs()
+	if err != nil {
+		return nil, err
+	}
+	return open(cfg, inputs, adm, log, nil), nil
+}
+
+// open is Open that can also resend to the receivers in the stored settings, which may be nil.
+func open(cfg *configs.Config, inputs []configs.Input, adm *kadm.Client, log *slog.Logger,
+	stored *settings.Service) *deadletter.Reader {
+	sources := map[string]deadletter.Check{}
+	for _, in := range inputs {
+		in.Rekeyed = in.Rekeyed || cfg.AnyKeys && in.Intake != configs.IntakeNever // by group orders itself
+		sources[in.Topic] = wouldBeTaken(&in)
+	}
+	for _, g := range topology.Groups() {
+		for _, stream := range g.Inputs {
+			sources[cfg.Names().In(stream)] = nil
+		}
+	}
+	c := deadletter.Config{Kafka: cfg.Kafka, Admin: adm, Topic: cfg.Names().In(topology.DeadLetters), Sources: sources,
+		Logger: log}
+	if len(cfg.Webhooks) > 0 || stored != nil {
+		sender := webhook.NewSender(settings.Configured(cfg, stored), cfg.Serve.PublicURL)
+		if c.Deliver = sender.Send; stored != nil {
+			sender.Stored = stored.Receivers
+		}
+		for _, topic := range []string{topology.Alerts, topology.IncidentEvents, topology.CaseEvents, topology.Digests} {
+			sources[cfg.Names().In(topic)] = func(_, value []byte) error { return webhook.Check(value) }
+		}
+	}
+	return deadletter.New(c)
+}
+
+// wouldBeTaken is what groups intake and orders ask of a record before they look at its order.
+func wouldBeTaken(in *configs.Input) deadletter.Check {
+	p, anyKey := in.Parser, in.Rekeyed
+	if in.ByReference {
+		p = p.ByReference()
+	}
+	return func(key, value []byte) error {
+		if !p.Decodes() { // then the groups ignore schema ids in headers
+			key, value = frame.Remove(key, nil), frame.Remove(value, nil)
+		}
+		e, now := new(event.Event), event.UnixMilli(time.Now().UnixMilli())
+		parts, err := p.Parts(nil, value, event.Origin{Topic: in.Topic, Key: string(key)})
+		if err != nil {
+			return err
+		}
+		counts := len(parts) == 0
+		for _, part := range parts {
+			if anyKey {
+				err = p.ParseInto(e, part, now)
+			} else {
+				err = p.ParseRecord(e, string(key), part, now)
+			}
+			if err != nil && !errors.Is(err, event.ErrIgnored) {
+				return err
+			}
+			counts = counts || err == nil
+		}
+		if !counts {
+			return event.ErrIgnored
+		}
+		return nil
+	}
+}
