@@ -48,7 +48,7 @@ func (r *responses) takesOver(topic string, refusal error) bool {
 // open returns the feed of a topic that a route answers. The filter still has its masks.
 func (r *responses) open(topic string, filter url.Values, by route.Client, owner string) (Feed, error) {
 	routes := r.routes.Load()
-	path, params, s := routeOf(topic, filter, routes.Catalogue)
+	path, params, s := routeOf(topic, filter)
 	request, err := routes.Follow(by, path, params)
 	if refusal, ok := errors.AsType[huma.StatusError](err); ok {
 		status := refusal.GetStatus()

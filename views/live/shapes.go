@@ -25,7 +25,7 @@ const (
 )
 
 // routeOf returns the request that answers a topic, or an empty path if none does.
-func routeOf(topic string, filter url.Values, c *query.Catalogue) (path string, params url.Values, s shape) {
+func routeOf(topic string, filter url.Values) (path string, params url.Values, s shape) {
 	if strings.HasPrefix(topic, "/") {
 		return topic, filter, asParts
 	}
@@ -35,10 +35,6 @@ func routeOf(topic string, filter url.Values, c *query.Catalogue) (path string, 
 	name, ok := strings.CutPrefix(topic, string(asPoints))
 	if !ok {
 		return "", nil, asParts
-	}
-	if c.Get(name) == nil && !filter.Has("source") {
-		filter = maps.Clone(filter)
-		filter.Set("source", "auto")
 	}
 	return "/v1/metrics/" + url.PathEscape(name), filter, asPoints
 }

@@ -19,8 +19,7 @@ import (
 	"weir/views/query"
 )
 
-// subject is what a monitor watches. A streaming metric answers if it has all labels of the filter, and otherwise the
-// facts do. The choice doesn't depend on any data, so all servers make the same one.
+// subject is what a monitor watches.
 type subject struct {
 	def    *metric.Metric  // nil if there is no such figure
 	figure *figures.Figure // with the filter; nil if the stream answers
@@ -31,20 +30,16 @@ func (s subject) isStock() bool { return s.figure != nil && s.figure.IsStock }
 // subjectOf returns what a monitor watches, and the mistake that keeps it from being asked.
 func subjectOf(catalogue *query.Catalogue, m *monitor.Monitor) (subject, error) {
 	s := subject{def: catalogue.Get(m.Metric)}
-	_, err := catalogue.Parse(m.Metric, url.Values{"where": m.Where, "window": {query.WindowAll}})
-	refusal, isRefused := query.IsParam(err)
-	if !isRefused {
+	if figures.SourceOf(catalogue, m.Metric, nil, m.Where) == figures.Stream {
+		_, err := catalogue.Parse(m.Metric, url.Values{"where": m.Where, "window": {query.WindowAll}})
+		if refusal, ok := query.IsParam(err); ok && s.def != nil { // Monitor.Check reports an unknown metric
+			return s, &rulebook.FieldError{Field: strings.Replace(refusal.Param, "window", "metric", 1),
+				Message: refusal.Detail}
+		}
 		return s, nil
 	}
 	set := catalogue.Set()
-	figure, ok := figures.Lookup(set, m.Metric)
-	switch {
-	case s.def != nil && (!ok || refusal.Param != "where"):
-		return s, &rulebook.FieldError{Field: strings.Replace(refusal.Param, "window", "metric", 1),
-			Message: refusal.Detail}
-	case !ok:
-		return s, nil // Monitor.Check reports that
-	}
+	figure, _ := figures.Lookup(set, m.Metric)
 	where, err := scan.ParseWhere(m.Where)
 	s.def, s.figure = new(*figure.Definition(set)), new(figure.Where(where))
 	s.def.Windows = figures.Windows()

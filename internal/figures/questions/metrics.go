@@ -88,7 +88,7 @@ type metricInput struct {
 	Quantiles string   `query:"quantiles" doc:"for quantiles metrics: comma-separated numbers from 0 to 1" example:"0.5,0.95"`
 	Top       string   `query:"top" doc:"for top metrics: the number of entries, 1 to 100. For other metrics: how many of the largest series to return; the rest are merged into (other)"`
 	Compare   string   `query:"compare" doc:"previous adds to each point its counterpart in the preceding period of the same length, and the difference. year does the same with the year before"`
-	Source    string   `query:"source" enum:"auto,facts,stream" doc:"facts answers from the stored orders: any figure and field in GET /v1/facts, any window, and top up to 1000. auto uses the stream if that is exact, and otherwise the facts. With a source, comparisons follow the calendar and include points that fell to zero"`
+	Source    string   `query:"source" enum:"auto,facts,stream" doc:"facts answers from the stored orders: any figure and field in GET /v1/facts, any window, and top up to 1000. auto uses the stream if that is exact, and otherwise the facts. Without a source, the facts answer only if the stream lacks the figure or a field. With a source, comparisons follow the calendar and include points that fell to zero"`
 	Convert   bool     `query:"convert" doc:"adds up money of all currencies in the base currency, at each day's rate. Money without a rate is left out, and 'converted' says how much. Has no effect on other metrics"`
 	Normal    bool     `query:"normal" doc:"adds its normal range to each point, and adds the windows and series without events, including those after the watermark. Has no effect until there are 14 days of history"`
 	route.Formats
@@ -132,6 +132,11 @@ func (s *Routes) answerMetric(ctx context.Context, in *metricInput) (*metricOutp
 	if in.Source != "" || in.Compare == figures.Year {
 		return s.queryFigure(ctx, in)
 	}
+	auto := *in
+	auto.Source = figures.Auto
+	if s.Facts != nil && figures.SourceOf(s.Catalogue, in.Name, in.By, in.Where) == figures.Facts {
+		return s.queryFigure(ctx, &auto)
+	}
 	q, err := s.Catalogue.Parse(in.Name, in.params())
 	if err != nil {
 		return nil, s.Problem(err)
@@ -152,8 +157,6 @@ func (s *Routes) answerMetric(ctx context.Context, in *metricInput) (*metricOutp
 		return nil, s.Problem(err)
 	}
 	if answer.Unsplit { // the stored orders have the label that the rows lack
-		auto := *in
-		auto.Source = figures.Auto
 		if split, err := s.queryFigure(ctx, &auto); err == nil {
 			return split, nil
 		}
@@ -161,8 +164,9 @@ func (s *Routes) answerMetric(ctx context.Context, in *metricInput) (*metricOutp
 	if q.Def.Kind == metric.Top {
 		answer = s.withExactTops(ctx, in, answer)
 	}
-	imports := figures.Sources{Catalogue: s.Catalogue, Progress: progress, Now: s.Now(), Unchecked: s.unchecked()}
-	return &metricOutput{imports.WarnOf(figures.Request{Name: in.Name, Params: in.params()}, answer)}, nil
+	sources := figures.Sources{Catalogue: s.Catalogue, Progress: progress, Now: s.Now(), Unchecked: s.unchecked()}
+	req := figures.Request{Name: in.Name, Params: in.params()}
+	return &metricOutput{sources.WarnOfPeriod(req, sources.WarnOf(req, answer))}, nil
 }
 
 // MetricInfo describes one metric.
@@ -208,6 +212,7 @@ type CurrencyCount struct {
 type metricsOutput struct {
 	Body struct {
 		Metrics  []MetricInfo `json:"metrics"`
+		Figures  []string     `json:"figures,omitempty" doc:"further names for GET /v1/metrics/{name}; GET /v1/facts describes them"`
 		Overview Overview     `json:"overview"`
 		Meta     query.Meta   `json:"meta"`
 	}
@@ -229,6 +234,11 @@ func (s *Routes) listMetrics(_ context.Context, in *route.Freshness) (*metricsOu
 			info.Windows = append(info.Windows, window)
 		}
 		out.Body.Metrics = append(out.Body.Metrics, info)
+	}
+	for _, f := range figures.All(s.Catalogue.Set()) {
+		if s.Facts != nil && s.Catalogue.Get(f.Name) == nil {
+			out.Body.Figures = append(out.Body.Figures, f.Name)
+		}
 	}
 	if err := in.Check(progress, s.Now()); err != nil {
 		return nil, err

@@ -7,6 +7,7 @@
 //	bridge.go     the sum that leads from sales to the money captured
 //	catalogue.go  titles, and which figures pages offer
 //	answer.go     requests, and the choice between the stream and the facts
+//	source.go     the source of a question that names none
 //	stream.go     answers from the streaming metrics
 //	series.go     answers from the facts
 //	largest.go    the largest series, and (other)

@@ -21,6 +21,7 @@ const (
 	shortWindows   = "These windows reach back only to %s."
 	mayBeNew       = "Customers whose earlier orders are all from before %s may count as new."
 	orderless      = "Events without an order are left out. The condition created:false selects them."
+	byLength       = "The earlier period goes back by the length of the range. Add source=auto to go back by the calendar."
 )
 
 // kind describes the warnings of one format. Its text, if it has one, may use the format's value as $1.
@@ -45,7 +46,7 @@ var kinds = []kind{
 	major("no_shipments", noShipments, ""),
 	major("unchecked_import", UncheckedImport, ""),
 	major("no_rate", lacksRate, ""),
-	major("no_value", lacksValue, "Orders that don't state this are left out."),
+	major("no_value", lacksValue, "Orders with no $1 are left out."),
 	major("no_customer", noCustomers, "Orders with no customer or email address are left out."),
 	major("late_label", lateLabel, "This split was added later, so earlier values are unknown."),
 	major("short_history", shortWindows, "This level of detail goes back only to $1."),
@@ -55,6 +56,7 @@ var kinds = []kind{
 	minor("estimate", roughQuantiles, "These values are estimates, within 1%."),
 	minor("estimate", roughValues, ""),
 	minor("rounded", roughPeriod, ""),
+	minor("by_length", byLength, "The earlier period has the same length, and ends where this one starts."),
 	minor("merged", manySeries, "There are too many different values, so some count as Other."),
 	minor("loose_refunds", looseRefund, ""),
 	minor("loose_declines", looseDecline, ""),
@@ -73,7 +75,7 @@ func Notes(warnings []string, weighed []query.Caveat) (notes []query.Caveat) {
 		} else if i := slices.IndexFunc(kinds, func(k kind) bool { return k.format.MatchString(text) }); i >= 0 {
 			k := kinds[i]
 			if note.Code, note.Minor = k.Code, k.Minor; k.Text != "" {
-				note.Text = k.format.ReplaceAllString(text, k.Text)
+				note.Text = strings.ReplaceAll(k.format.ReplaceAllString(text, k.Text), "_", " ")
 			}
 		}
 		notes = append(notes, note)
