@@ -3,8 +3,8 @@ import { signal } from '@preact/signals'
 import type * as api from 'weir/api'
 import { ask, query } from '../request.js'
 
-/** The names that have arrived, by kind:id. */
-const known = signal(new Map<string, api.ShopName>())
+/** The names that have arrived, by kind:id. After a failed request, the name is undefined. */
+const known = signal(new Map<string, api.ShopName | undefined>())
 
 const BATCH = 50
 const MAX_KEPT = 5000
@@ -26,7 +26,7 @@ async function load() {
     const entity = waiting.slice(0, BATCH)
     const answer = await ask('/v1/names?' + query({ entity })).catch(() => null)
     const names = new Map(known.peek())
-    answer?.body.names.forEach((name: api.ShopName, i: number) => names.set(entity[i], name))
+    entity.forEach((one, i) => names.set(one, answer?.body.names[i] ?? names.get(one)))
     for (const [old, at] of askedAt) {
       if (askedAt.size <= MAX_KEPT || Date.now() - at < KEEP_MS) break
       askedAt.delete(old)
@@ -48,3 +48,6 @@ const NAMELESS = /^order:|^customer:(cus_|(.+:)?\d+$|.*[\da-f-]{16})/
 
 /** Returns a name such as "#5783" or "Customer of #5783". Without one, show the id. */
 export const shopName = (entity: string) => (NAMELESS.test(entity) && lookUp(entity)?.name) || ''
+
+/** Reports whether the first request for a name is still on its way, so that a hash needn't flash up meanwhile. */
+export const isAwaited = (entity: string) => NAMELESS.test(entity) && !known.value.has(entity)

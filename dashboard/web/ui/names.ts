@@ -1,12 +1,14 @@
 // What people call the values of fields: France rather than FR.
 import { sentence } from '../say.js'
-import { shopName } from './known.js'
+import { isAwaited, shopName } from './known.js'
 
 const countries = new Intl.DisplayNames('en', { type: 'region' })
 const SPECIAL = new Map(Object.entries({ '(none)': 'Unknown', '(other)': 'Others', dispatched: 'shipped' }))
 const BLANKS = new Map(Object.entries({ coupon: 'No coupon', card_brand: 'Unknown, or no card' }))
 /** Brands and abbreviations, whose capitals can't be derived from a code. */
-const SPELLINGS = 'PayPal|Apple Pay|Google Pay|iDEAL|JCB|SEPA|CVC|POS|DHL|DPD|GLS|UPS|USPS|FedEx'.split('|')
+const SPELLINGS = 'PayPal|Apple Pay|Google Pay|iDEAL|JCB|SEPA|CVC|POS|DHL|DPD|GLS|UPS|USPS|FedEx|eBay'.split('|')
+/** WooCommerce's codes for payment methods. */
+const METHODS = new Map(Object.entries({ bacs: 'Bank transfer', cod: 'Cash on delivery' }))
 /** Other fields have the shop's own values, such as coupons, which stay as they were sent. */
 const CODES = /^(method|card_brand|card_funding|customer_type|decline_code|category|carrier|channel|state|\w*reason)$/
 
@@ -15,9 +17,10 @@ const spelled = (words: string) => SPELLINGS.find(one => one.toLowerCase() === w
 /** Returns a field's value as people say it. Addresses, files and the API keep the value itself. */
 export function nameOf(field: string, value: string): string {
   if (field.endsWith('country') && /^[A-Z]{2}$/.test(value)) return countries.of(value) ?? value
-  const special = (value === '(none)' && BLANKS.get(field)) || SPECIAL.get(value)
+  const special =
+    (value === '(none)' && BLANKS.get(field)) || (field === 'method' && METHODS.get(value)) || SPECIAL.get(value)
   const [, kind] = /^(order|customer)(?:_id)?$/.exec(field) ?? []
-  if (kind && !special) return shopName(`${kind}:${value}`) || value
+  if (kind && !special) return shopName(`${kind}:${value}`) || (isAwaited(`${kind}:${value}`) ? '…' : value)
   if (special || !CODES.test(field) || value !== value.toLowerCase()) return special ?? value
   const words: string = sentence(value)
   return spelled(words) ?? words.replace(/\S+/g, word => spelled(word) ?? word)

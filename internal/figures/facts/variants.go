@@ -9,7 +9,7 @@ import (
 const BaseProduct = "base_product"
 
 const (
-	sizes = `\d?x*[sl]|m|[sml]/x?[sml]|(?:x+-?|extra )?(?:small|large)|medium|one size|size \w+|twin|-|` +
+	sizes = `\d?x*[sl]|m|[sml]/x?[sml]|(?:x+-?|extra )?(?:small|large)|medium|one size|size \w+|twin|queen|king|-|` +
 		`\d\dx\d\d|(?:(?:eu|uk|us) ?\d\d?|[2-5]\d)(?:\.5)?|(?:[\d.]+ ?x ?)?[\d.]+ ?(?:k?g|[cm]?l|[cm]m|oz|lbs?|in|[gt]b)`
 	colours = `(?:(?:light|dark|navy|heather) )?(?:black|white|gr[ae]y|charcoal|red|burgundy|orange|yellow|green|olive|` +
 		`blue|navy|teal|purple|pink|brown|tan|beige|khaki|sand|cream|ivory|natural|gold|silver|` +
