@@ -7,6 +7,7 @@ MAKEFLAGS   += --no-print-directory
 GO          ?= go
 NODE_MODULES = dashboard/e2e/node_modules/.package-lock.json
 STATICCHECK := honnef.co/go/tools/cmd/staticcheck@v0.8.2
+ACTIONLINT  := github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
 GOVULNCHECK := golang.org/x/vuln/cmd/govulncheck@v1.5.0
 
 FUZZTIME    ?= 20s
@@ -21,6 +22,8 @@ PREFIX      ?= /usr/local
 # `make install` and `make dist` take this program instead of building one.
 BINARY      ?=
 DIST        ?= bin/dist
+HOST         = $(shell $(GO) env GOHOSTOS)/$(shell $(GO) env GOHOSTARCH)
+PLATFORMS   ?= $(if $(BINARY),$(HOST),linux/amd64 linux/arm64 darwin/amd64 darwin/arm64)
 VERSION     ?= $(or $(shell git describe --tags --match 'v[0-9]*' 2> /dev/null | sed 's/^v//'),$(UNTAGGED))
 UNTAGGED     = $(shell TZ=UTC git show -s --date=format-local:%Y%m%d%H%M%S --abbrev=12 --format=0.0.0-%cd-%h)
 # What the tiers of tests do with few events or requests, and `make exact` with all of them.
@@ -81,16 +84,25 @@ install: $(if $(BINARY),,optimized) ## install weir, manual pages, completions a
 	*) echo "without a service: systemd finds it in /usr/local and /usr only" ;; \
 	esac
 
+# Every archive gets its manual pages and completions from this machine's program, because the others can't run here.
 .PHONY: dist
 dist: export CGO_ENABLED = 0
 dist: LDFLAGS = -s -w -X main.version=$(VERSION)
-dist: $(if $(BINARY),,optimized) ## build an archive and a Debian package, into DIST (bin/dist)
-	@umask 022; name=weir-$(VERSION)-$$($(GO) env GOOS)-$$($(GO) env GOARCH); \
-	rm -rf '$(DIST)'; mkdir -p '$(DIST)'; work=$$(mktemp -d); trap 'rm -rf "$$work"' EXIT; \
+dist: $(if $(BINARY),,optimized) ## build an archive for each of PLATFORMS, a Debian package and checksums, into DIST (bin/dist)
+	@umask 022; rm -rf '$(DIST)'; mkdir -p '$(DIST)'; work=$$(mktemp -d); trap 'rm -rf "$$work"' EXIT; \
 	export BINARY='$(or $(BINARY),bin/weir)'; \
-	$(MAKE) install DESTDIR="$$work/archive" PREFIX=/usr/local > /dev/null; \
-	mv "$$work/archive/usr/local" "$$work/$$name"; \
-	tar -czf "$(DIST)/$$name.tar.gz" --owner=0 --group=0 -C "$$work" "$$name"; \
+	for platform in $(PLATFORMS); do \
+		os=$${platform%/*} arch=$${platform#*/}; name=weir-$(VERSION)-$$os-$$arch; \
+		$(MAKE) install DESTDIR="$$work/archive" PREFIX=/usr/local > /dev/null; \
+		mv "$$work/archive/usr/local" "$$work/$$name"; \
+		if [ "$$platform" != '$(HOST)' ]; then \
+			echo "Compiling weir for $$platform."; rm "$$work/$$name/bin/weir"; \
+			GOGC=400 GOOS=$$os GOARCH=$$arch \
+				$(GO) build -trimpath -ldflags '$(LDFLAGS)' -o "$$work/$$name/bin/weir" ./cmd/weir; \
+		fi; \
+		[ "$$os" = linux ] || rm -r "$$work/$$name/lib"; \
+		tar -czf "$(DIST)/$$name.tar.gz" --owner=0 --group=0 -C "$$work" "$$name"; \
+	done; \
 	if command -v dpkg-deb > /dev/null; then \
 		$(MAKE) install DESTDIR="$$work/deb" PREFIX=/usr > /dev/null; \
 		mv "$$work/deb/usr/share/zsh/"{site-functions,vendor-completions}; \
@@ -99,7 +111,7 @@ dist: $(if $(BINARY),,optimized) ## build an archive and a Debian package, into 
 		sed 's/@version@/$(VERSION)/; s/@arch@/'"$$(dpkg --print-architecture)/" configs/package/control > "$$work/deb/DEBIAN/control"; \
 		dpkg-deb -Zgzip --root-owner-group --build "$$work/deb" '$(DIST)' > /dev/null; \
 	else echo "no .deb: dpkg-deb is missing; on Debian or Ubuntu it is part of dpkg"; fi; \
-	ls -sh '$(DIST)'
+	cd '$(DIST)'; $$(command -v sha256sum || echo shasum -a 256) weir* > SHA256SUMS; ls -sh
 
 # The tiers of tests. Beside each other they would starve, so even `make -j` runs one at a time.
 .NOTPARALLEL:
@@ -156,7 +168,7 @@ release-race: ## test the binary and every package that starts a goroutine under
 	@$(RUN_TIER)
 
 .PHONY: check
-check: $(NODE_MODULES) ## check formatting, imports, known vulnerabilities, the dashboard's TypeScript, the plugin's PHP, the Helm chart and Prometheus rules; run vet and staticcheck
+check: $(NODE_MODULES) ## check formatting, imports, known vulnerabilities, the dashboard's TypeScript, the plugin's PHP, the workflows, the Helm chart and Prometheus rules; run vet and staticcheck
 	@unformatted=$$(gofmt -l $$(git ls-files --cached --others --exclude-standard -- '*.go' | while read -r f; do [ -e "$$f" ] && echo "$$f"; done)); \
 	if [ -n "$$unformatted" ]; then echo "not formatted (gofmt -w):"; echo "$$unformatted"; exit 1; fi
 	@if git grep -nF 'synctest.Test(' -- '*.go' ':!internal/dev/testkit/tier'; then \
@@ -169,6 +181,7 @@ check: $(NODE_MODULES) ## check formatting, imports, known vulnerabilities, the 
 	else exit $$status; fi
 	$(GO) test -count=1 -vet=off -run 'TestImportsGoOneWay|TestLibrariesStayWhereTheyBelong' ./topology
 	npm --prefix dashboard/e2e run --silent check
+	$(GO) run $(ACTIONLINT)
 	.ci/php
 	.ci/deploy
 

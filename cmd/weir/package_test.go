@@ -2,6 +2,8 @@ package main
 
 import (
 	"bytes"
+	"crypto/sha256"
+	"fmt"
 	"io/fs"
 	"os"
 	"os/exec"
@@ -45,6 +47,12 @@ func TestPackagesHaveWhatAnInstallationNeeds(t *testing.T) {
 	}
 
 	packed := globOne(t, filepath.Join(dir, "weir-1.2.3-*.tar.gz"))
+	archive, err := os.ReadFile(packed)
+	sums, _ := os.ReadFile(filepath.Join(dir, "SHA256SUMS"))
+	if want := fmt.Sprintf("%x  %s\n", sha256.Sum256(archive), filepath.Base(packed)); err != nil ||
+		!strings.Contains(string(sums), want) {
+		t.Errorf("SHA256SUMS has %q, want %q; error: %v", sums, want, err)
+	}
 	command("tar", "-xzf", packed, "-C", dir)
 	checkInstalled(t, program, strings.TrimSuffix(packed, ".tar.gz"), "/usr/local")
 

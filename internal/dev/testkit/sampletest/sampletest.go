@@ -1,7 +1,7 @@
 // Package sampletest gives tests sample payloads in Shopify's and Stripe's formats.
 //
 // The samples in testdata have the providers' field names and structure, with invented values, so the tests run in a
-// plain clone. The providers' own examples aren't part of the repository. Where ../shared/data has them, Run repeats
+// plain clone. The providers' own examples aren't part of the repository. Where WEIR_TEST_SAMPLES has them, Run repeats
 // each test with them, which shows that the samples aren't the only thing that weir can read.
 //
 // The samples keep the awkward parts of the real formats on purpose: a UTC offset of -00:00, null ids and times,
@@ -10,6 +10,7 @@
 package sampletest
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"io/fs"
@@ -59,12 +60,14 @@ func (s Samples) Stripe(resource string) []byte {
 	return fixtures.Resources[resource]
 }
 
-// SharedPath returns the absolute path of a file in ../shared/data. It skips the test if the file is missing.
+// SharedPath returns the absolute path of a file in WEIR_TEST_SAMPLES, the folder with public data that isn't part of
+// the repository. It skips the test if the file is missing.
 func SharedPath(t *testing.T, name string) string {
 	t.Helper()
-	path := filepath.Join(moduleRoot(t), "..", "shared", "data", name)
+	folder := cmp.Or(os.Getenv("WEIR_TEST_SAMPLES"), filepath.Join(moduleRoot(t), "..", "shared", "data"))
+	path := filepath.Join(folder, name)
 	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
-		t.Skip("needs ../shared/data")
+		t.Skipf("needs the public data %s in the folder WEIR_TEST_SAMPLES", name)
 	}
 	return path
 }
