@@ -8,7 +8,7 @@
 //	client/ broker/   Kafka, and the embedded broker
 //	compacted/        small stores in compacted topics
 //	sheet/            exports as tables
-//	sim/ testkit/     simulator, generated shops, test helpers
+//	sim/              simulator, generated shops
 package topology
 
 import (

@@ -9,7 +9,6 @@
 //	queue/ lists/             cases and decisions; lists
 //	ledger/ learning/         results; suggestions and models
 //	imports/ webhook/ sink/   data in, notifications, data out
-//	internal/facts/           questions and reports
 //
 // goka calls a view's update on the partition's goroutine. It stores the row and reports its key to a query.Listener,
 // and never waits for a reader. So a slow client delays only itself.

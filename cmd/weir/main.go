@@ -1,9 +1,8 @@
 // Command weir turns a shop's Kafka streams of orders, payments and shipments into live metrics.
 //
 // This package declares the commands and their flags, and prints their results. The packages under internal do the
-// work. They take an env.Env, and know nothing of flags. internal/node starts and stops the parts of a process, and
-// internal/pipeline builds the groups and lists the features. The other folders have the features that need the whole
-// configuration, such as connections, forget and backup.
+// work. They take an env.Env, and know nothing of flags. internal/app/node starts and stops the parts of a process,
+// and internal/app/pipeline builds the groups and lists the features.
 //
 //	main.go     the tree of commands, exit codes
 //	command.go  flags from the table of keys, and loading the configuration

@@ -208,3 +208,31 @@ func TestMetricsPageListsTheBuiltInMetrics(t *testing.T) {
 		}
 	}
 }
+
+func TestArchitectureListsEveryFolderOfTheFirstTwoLevels(t *testing.T) {
+	listed, top := map[string]bool{}, ""
+	tree := CodeBlock.FindString(Pages(t, root)["docs/architecture.md"])
+	for _, m := range regexp.MustCompile(`(?m)^( *)(\w+)/ +\S`).FindAllStringSubmatch(tree, -1) {
+		folder := top + "/" + m[2]
+		if m[1] == "" {
+			top, folder = m[2], m[2]
+		}
+		listed[folder] = true
+	}
+	for _, top := range []string{"cmd", "configs", "dashboard", "docs", "internal", "processors", "topology", "views"} {
+		entries, err := os.ReadDir(root + top)
+		if err != nil || !listed[top] {
+			t.Fatalf("the tree lacks %s; error: %v", top, err)
+		}
+		delete(listed, top)
+		for _, e := range entries {
+			if folder := top + "/" + e.Name(); e.IsDir() && e.Name() != "testdata" && !listed[folder] {
+				t.Errorf("the tree lacks %s", folder)
+			}
+			delete(listed, top+"/"+e.Name())
+		}
+	}
+	if len(listed) > 0 {
+		t.Errorf("the tree has folders that don't exist: %v", listed)
+	}
+}
