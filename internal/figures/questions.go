@@ -16,7 +16,8 @@ import (
 func NewOrders(c *core.Server, judge *verdict.Judge, cases *queue.Service,
 	outcomes *labels.Service) (route.Feature, *orders.Routes) {
 	routes := &orders.Routes{Server: c.Routes, OrderList: c.Tables.List, OrderRetention: c.Config.Orders.Retention,
-		Questions: c.Questions, ProductName: c.Products.Name, Verdicts: judge, Cases: cases, Labels: outcomes}
+		Questions: c.Questions, ProductName: c.Products.Name, Verdicts: judge, Cases: cases, Labels: outcomes,
+		FindArchived: c.Tables.List.FindArchived}
 	return routes.Feature(), routes
 }
 

@@ -34,7 +34,8 @@ func NewVerdicts(c *core.Server) *Verdicts {
 			MayLackAlerts: tables.Alerts.MayLack, Lists: c.Lists, Within: cfg.Verdicts.Within,
 			Listed: c.Lists.Lookup, Skipped: tables.HasSkipped, LacksRefused: tables.LacksRefused}
 	}
-	routes := &verdict.Routes{Server: c.Routes, Verdicts: v.Judge, Stream: v.Stream}
+	routes := &verdict.Routes{Server: c.Routes, Verdicts: v.Judge, Stream: v.Stream,
+		AwaitOrder: v.Stream.AwaitOrder}
 	if shop := c.DemoShop; c.ListStore != nil {
 		v.Enforcers = &triage.Enforcers{Observing: cfg.Decide.Observing(), Lists: c.Lists, Add: c.ListStore.Add,
 			Demo: shop != nil && !shop.Stopped && !shop.IsLegacy()}

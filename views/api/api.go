@@ -65,8 +65,6 @@ type Deps struct {
 	Assessments Assessments
 	// MonitorBook and PanelBook are nil if this server doesn't have them.
 	MonitorBook, PanelBook Book
-	// Mailer is nil if boards can't be mailed.
-	Mailer panels.Mailer
 	// NotifiesIncidents reports that a webhook receiver takes incidents.
 	NotifiesIncidents bool
 	Lists             *lists.Table // nil: all lists are empty

@@ -62,7 +62,7 @@ func (d *Deps) Features(s *route.Server) []route.Feature {
 	}
 	figures := d.questions(s)
 	d.figures = figures
-	d.boards = &panels.Routes{Server: s, PanelBook: d.PanelBook, Mailer: d.Mailer}
+	d.boards = &panels.Routes{Server: s, PanelBook: d.PanelBook}
 	cases := &queue.Routes{Server: s, Cases: d.Cases, Alerts: d.Alerts}
 	known := &entities.Routes{Server: s, Entities: d.Entities, Alerts: d.Alerts, Links: links, ProductName: d.nameOf,
 		OrderList: d.OrderList}
@@ -157,7 +157,24 @@ func (d *Deps) unchecked() figures.Unchecked {
 
 func (d *Deps) orders(s *route.Server, figures *questions.Routes) *orders.Routes {
 	return &orders.Routes{Server: s, OrderList: d.OrderList, OrderRetention: d.OrderRetention, Questions: figures,
-		ProductName: d.nameOf, Verdicts: d.Verdicts, Cases: d.Cases, Labels: d.Labels}
+		ProductName: d.nameOf, Verdicts: d.Verdicts, Cases: d.Cases, Labels: d.Labels, FindArchived: d.findArchived}
+}
+
+// findArchived returns the ids that have an archived order, if the list of orders knows.
+func (d *Deps) findArchived(ctx context.Context, ids []string) (map[string]bool, error) {
+	switch archive := d.OrderList.(type) {
+	case interface {
+		FindArchived(context.Context, []string) (map[string]bool, error)
+	}:
+		return archive.FindArchived(ctx, ids)
+	case interface{ IsArchived(id string) bool }:
+		found := map[string]bool{}
+		for _, id := range ids {
+			found[id] = archive.IsArchived(id)
+		}
+		return found, nil
+	}
+	return nil, nil
 }
 
 func (d *Deps) status(s *route.Server) *status.Routes {

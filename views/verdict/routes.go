@@ -16,12 +16,15 @@ type Routes struct {
 	*route.Server
 	Verdicts *Judge // nil if there are no rules
 	Stream   Stream // required with Verdicts
+	// AwaitOrder is like Stream.Await, but only waits for the events that an order depends on. It may be nil.
+	AwaitOrder func(ctx context.Context, id string) error
 	// NoteAsked records that the shop asks for verdicts. It may be nil.
 	NoteAsked func(context.Context, time.Time) error
 }
 
 // Feature returns what the feature adds to a view server.
 func (s *Routes) Feature() route.Feature {
+	s.adapt()
 	return route.Feature{Name: "verdicts", Routes: s.routes, Masks: masks}
 }
 
@@ -47,12 +50,10 @@ type Stream interface {
 	Await(ctx context.Context) error
 }
 
-// awaitOrder waits for the stream. One that knows which events an order depends on only waits for those.
+// awaitOrder waits for the events that an order depends on, or else for the whole stream.
 func (s *Routes) awaitOrder(ctx context.Context, id string) error {
-	if orders, ok := s.Stream.(interface {
-		AwaitOrder(ctx context.Context, id string) error
-	}); ok {
-		return orders.AwaitOrder(ctx, id)
+	if s.AwaitOrder != nil {
+		return s.AwaitOrder(ctx, id)
 	}
 	return s.Stream.Await(ctx)
 }

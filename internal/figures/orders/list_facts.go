@@ -159,19 +159,10 @@ func (s *Routes) describeOrders(ctx context.Context, in *orderListInput, page *o
 
 // findArchived returns the ids that have an archived order.
 func (s *Routes) findArchived(ctx context.Context, ids ...string) (map[string]bool, error) {
-	switch archive := s.OrderList.(type) {
-	case interface {
-		FindArchived(context.Context, []string) (map[string]bool, error)
-	}:
-		return archive.FindArchived(ctx, ids)
-	case interface{ IsArchived(id string) bool }:
-		found := map[string]bool{}
-		for _, id := range ids {
-			found[id] = archive.IsArchived(id)
-		}
-		return found, nil
+	if s.FindArchived == nil {
+		return nil, nil
 	}
-	return nil, nil
+	return s.FindArchived(ctx, ids)
 }
 
 // listedFacts is listedOrder for an order's facts.

@@ -31,11 +31,13 @@ type Routes struct {
 	*route.Server
 	OrderList      OrderLister   // may be nil
 	OrderRetention time.Duration // how long an order is kept after its last event; 0: unknown
-	Questions      *questions.Routes
-	ProductName    func(id string) string
-	Verdicts       *verdicts.Judge // may be nil
-	Cases          *queue.Service  // may be nil
-	Labels         *labels.Service // nil: no order becomes good by age
+	// FindArchived returns the ids that have an archived order. It may be nil.
+	FindArchived func(ctx context.Context, ids []string) (map[string]bool, error)
+	Questions    *questions.Routes
+	ProductName  func(id string) string
+	Verdicts     *verdicts.Judge // may be nil
+	Cases        *queue.Service  // may be nil
+	Labels       *labels.Service // nil: no order becomes good by age
 }
 
 // Feature returns what the feature adds to a view server.
