@@ -46,7 +46,7 @@ type PreviewStep struct {
 // PreviewOrders counts orders, each once.
 type PreviewOrders struct {
 	Orders   int64    `json:"orders"`
-	Amount   int64    `json:"amount,string" doc:"sum of their totals in minor units, except for orders whose payments were all declined"`
+	Amount   int64    `json:"amount,string" doc:"sum of their totals in minor units"`
 	LeftOut  int64    `json:"left_out" doc:"orders that aren't in the amount because they have no total or exchange rate"`
 	Examples []string `json:"examples,omitempty" doc:"up to five order ids"`
 }
@@ -73,17 +73,9 @@ func (t *PreviewOrders) add(o previewOrder) {
 // describe classifies an order and converts its total. An analyst's decision overrides the order's own events, except
 // that a report of fraud always counts.
 func (s *Sweep) describe(id string, row *table.Order, label outcome.Kind) previewOrder {
-	var declined, approved, returned bool
+	var returned bool
 	for _, e := range row.Entries {
-		if e.Undone {
-			continue
-		}
-		switch event.Type(e.Type) {
-		case event.PaymentFailed:
-			declined = true
-		case event.PaymentAuthorized, event.PaymentCaptured:
-			approved = true
-		case event.PaymentRefunded, event.PaymentDisputed:
+		if t := event.Type(e.Type); !e.Undone && (t == event.PaymentRefunded || t == event.PaymentDisputed) {
 			returned = true
 		}
 	}
@@ -92,10 +84,7 @@ func (s *Sweep) describe(id string, row *table.Order, label outcome.Kind) previe
 	o.fraud = decision == Fraud || label == outcome.Fraud
 	isKept := decision != Undecided && row.DeliveredAtMs != 0 && !returned
 	o.good = !o.fraud && (decision == NotFraud || label == outcome.Good || isKept)
-	switch {
-	case declined && !approved:
-		o.hasAmount = true
-	case row.HasTotal(false):
+	if row.HasTotal(false) {
 		o.amount, o.hasAmount = s.Exchange.Convert(row.TotalMinor, row.Currency, event.UnixMilli(row.CreatedAtMs))
 	}
 	return o

@@ -10,6 +10,8 @@ import { OrderName } from '../../ui/named.js'
 import { inWords } from './phrases.js'
 import type { Sweep } from './sweep.js'
 
+const CURVE_PX = 148
+
 export function Preview({ sweep, hasCase }: { sweep: Sweep; hasCase: boolean }) {
   const { result, step, on, error } = sweep
   return (
@@ -135,10 +137,11 @@ function Examples({ title, of }: { title: string; of: api.PreviewOrders }) {
 
 /** Draws one column for each value of the threshold. They are radio buttons, so arrow keys move between them. */
 function Curve({ sweep, r, step }: { sweep: Sweep; r: api.Preview; step: api.PreviewStep }) {
-  const most = Math.max(1, ...r.steps.map(s => s.fraud.orders + s.unknown.orders))
-  const mostGood = Math.max(1, ...r.steps.map(s => s.good_customers))
-  const bar = (kind: string, n: number, of: number) =>
-    n > 0 && <i class={'curve-' + kind} style={{ height: `calc((100% - 18px) * ${n / of})` }}></i>
+  const above = Math.max(1, ...r.steps.map(s => s.fraud.orders + s.unknown.orders))
+  const below = Math.max(...r.steps.map(s => s.good_customers))
+  // Both halves have one scale, so they share the height in proportion.
+  const px = (n: number) => (CURVE_PX * n) / (above + below)
+  const bar = (kind: string, n: number) => n > 0 && <i class={'curve-' + kind} style={{ height: px(n) + 'px' }}></i>
   return (
     <div>
       <label class="row curve-of">
@@ -165,13 +168,13 @@ function Curve({ sweep, r, step }: { sweep: Sweep; r: api.Preview; step: api.Pre
                 checked={s === step}
                 onChange={() => sweep.setValue(s.value)}
               />
-              <span class="curve-above">
+              <span class="curve-above" style={{ height: px(above) + 'px' }}>
                 {number(s.fraud.orders + s.unknown.orders)}
-                {bar('unknown', s.unknown.orders, most)}
-                {bar('fraud', s.fraud.orders, most)}
+                {bar('unknown', s.unknown.orders)}
+                {bar('fraud', s.fraud.orders)}
               </span>
-              <span class="curve-below">
-                {bar('good', s.good_customers, mostGood)}
+              <span class="curve-below" style={{ height: px(below) + 'px' }}>
+                {bar('good', s.good_customers)}
                 {number(s.good_customers)}
               </span>
               <b class="b">{s.value}</b>
