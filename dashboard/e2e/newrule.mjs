@@ -22,6 +22,7 @@ const PHRASES = {
   'coupon is STAFF50 or channel is app': 'lower(coupon) == "staff50" or channel == "app"',
   'shipping country is not billing country': 'shipping_country != billing_country',
   'guests with account age under 1 day': 'terms.buyer == "guest" and customer_age < 1d',
+  'total is over 500 euros and customer is new': LARGE + ' and customer_age < 1d',
   "customer's orders in an hour is at least 5": 'count(1h, customer) >= 5',
   'over 500 from Brasil': '', 'over 1.000': '', 'over 5k': '', 'over 500 except from Brazil': '', 'over 500 and': '',
   'country is': '', 'coupon is not': '', 'account age under 3': '',
@@ -36,6 +37,15 @@ export function newRule(at) {
       return texts.map(text => translate(text, 'EUR').code).map(code => code && inWords(code) !== code && code)
     }, Object.keys(PHRASES))
     assert.deepEqual(read, Object.values(PHRASES))
+
+    await page.getByLabel('Condition').pressSequentially('customer is n')
+    await shows(page, 'the suggestion', text('.completion [aria-selected=true] b'), 'customer is new')
+    const [reading, list] = await Promise.all(['.condition [role=status]', '#completion']
+      .map(selector => page.locator(selector).boundingBox()))
+    assert.ok(reading.y + reading.height <= list.y, 'the suggestions leave the message visible')
+    await page.keyboard.press('Enter')
+    await shows(page, 'its meaning', text('.condition [role=status]'), 'Review if account age is under 1 day.')
+    await page.getByLabel('Condition').clear()
 
     await page.getByLabel('Condition').pressSequentially('review orders over 500 from Braz')
     await shows(page, 'the suggestion', text('.completion [aria-selected=true] b'), /^Brazil/)
@@ -86,6 +96,9 @@ export function newRule(at) {
       /^It adds (nothing to|[1-9]\d* orders? .* to the cases of) your live rules/)
     assert.doesNotMatch(await page.evaluate(text('.preview-adds.caught')) ?? '', /nothing|none of them/, 'it is green')
     assert.deepEqual(await accessible(page, 'New rule'), [], 'axe')
+    const halves = await page.$$eval('.curve span', all => all.map(half => ({ n: +half.textContent.replaceAll(',', ''),
+      px: [...half.children].reduce((sum, bar) => sum + parseFloat(bar.style.height), 0) })).filter(half => half.n))
+    for (const { n, px } of halves) assert.ok(Math.abs(px / n - halves[0].px / halves[0].n) < 0.01, 'one scale')
 
     const lower = Number(/\) >= (\d+)/.exec(draft.yaml)[1]) - 1
     await page.focus('.curve :checked')

@@ -133,12 +133,12 @@ export function Condition({ d, control }: { d: Edited; control: ComponentChildre
               value={text}
               {...completion.field}
             />
+            <p role="status">
+              <Reading d={d} text={text} />
+            </p>
             {completion.list}
           </div>
         </div>
-        <p role="status">
-          <Reading d={d} text={text} />
-        </p>
         {when && (
           <label>
             Name

@@ -24,6 +24,7 @@ const FIELDS: Phrase[] = [
   ['payment method', 'method', 'text'],
   ['channel', 'channel', 'text'],
   ['buyer is a guest|customer is a guest|guests|guest', 'terms.buyer == "guest"'],
+  ['customer is new|buyer is new|account is new|new customers|new customer', 'customer_age < 1d'],
   ['coupon is used', 'known(coupon)'],
 ]
 const [TOTAL, COUNTRY] = FIELDS
@@ -187,7 +188,7 @@ export function translate(text: string, baseCurrency: string) {
 function clauseInWords(code: string) {
   const name = (among: Phrase[], code: string) => nameOf(among.find(p => p[1] === code) ?? [code, code])
   const [, left, operator, right] = /^(.+?) ([<>]=?|[=!]=|not in|in) (.+)$/.exec(code) ?? []
-  if (!left || name(FIELDS, code) !== code) return name(FIELDS, code)
+  if (!left || left === 'terms.buyer') return name(FIELDS, code)
   const [, field = left, currency] = /^approx\((\w+), "(\w+)"\)$/.exec(left) ?? []
   const values = right
     .replace(/^(\d+)([dhm])$/, (_, n, unit) => `${n} ${name(UNITS, unit).slice(0, n === '1' ? -1 : undefined)}`)
