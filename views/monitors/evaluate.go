@@ -287,7 +287,7 @@ func (t *test) run(end time.Time, length time.Duration) (result, error) {
 			return r, err
 		}
 	}
-	if r.hasValue = t.isCount() || p.Value != nil; !t.isCount() && (p.Value == nil || p.Count < t.m.Needs()) {
+	if r.hasValue = t.isCount() || p.Value != nil && p.Count >= t.m.Needs(); !r.hasValue {
 		return r, nil
 	}
 	p.Start, p.End = r.Since, r.Until

@@ -154,7 +154,7 @@ func TestAPreviewHasTheValuesOfTheSameQuestions(t *testing.T) {
 		{"buying_customers", "7h", ""}, {"buying_customers", "2d", ""}, {"time_to_pay", "4h", ", quantile: 0.5"},
 	} {
 		m := s.monitor("when: above, limit: 1, where: ['channel!:none', currency:EUR], metric: " + c.figure +
-			", for: " + c.over + c.more)
+			", min_count: 1, for: " + c.over + c.more)
 		scans := 0
 		stored.Scanning = func(context.Context) error { scans++; return nil }
 		p, err := monitors.Preview(t.Context(), m, s.Source, at)

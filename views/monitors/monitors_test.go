@@ -299,6 +299,28 @@ func TestPreviewOfAYoungShop(t *testing.T) {
 	}
 }
 
+func TestPreviewDrawsOnlyTheDipsThatFire(t *testing.T) {
+	s := newShop(t)
+	for i, tries := range []int64{30, 30, 5, 30, 25, 30} { // all fail in the hours with fewer
+		at := noon.Add(time.Duration(i-6) * time.Hour)
+		if tries == 30 {
+			s.add("payments_captured", at, tries, 0, "card", "eu", "FR")
+		} else {
+			s.add("payments_failed", at, tries, 0, "card", "eu", "FR", "declined")
+		}
+	}
+	p := s.preview("metric: payment_success_rate, when: below, limit: 80%, for: 1h")
+	dips := 0
+	for _, point := range p.Points {
+		if point.Value != nil && *point.Value < *p.Limit {
+			dips++
+		}
+	}
+	if dips != 1 || len(p.Fired) != 1 || p.Untested == 0 {
+		t.Errorf("%d dips and %d untested periods, and it fired %+v", dips, p.Untested, p.Fired)
+	}
+}
+
 func TestPreviewScalesALimitToItsResolution(t *testing.T) {
 	s := newShop(t)
 	s.withOutages(1)

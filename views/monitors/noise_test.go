@@ -40,6 +40,11 @@ func TestQuietHoursCoverTheNightAndThePeriodAfterIt(t *testing.T) {
 		t.Errorf("fired %d times without quiet hours; with them %d times in %d tests, and %d untested",
 			len(loud.Fired), len(quiet.Fired), quiet.Tests, quiet.Untested)
 	}
+	for _, point := range quiet.Points {
+		if point.Value != nil && *point.Value < *quiet.Limit {
+			t.Fatalf("a dip is drawn at %v, where it can't fire", point.End)
+		}
+	}
 }
 
 func TestARecoveryLimitEndsFlapping(t *testing.T) {

@@ -145,7 +145,7 @@ func (t *test) previewStock() (*MonitorPreview, error) {
 // add records one test. The first that passes ends a firing period.
 func (p *MonitorPreview) add(r result, every time.Duration) {
 	point := TestedValue{Start: r.Until.Add(-every), End: r.Until, Normal: (*query.NormalRange)(r.normal)}
-	if r.hasValue {
+	if r.hasValue && !r.isQuiet { // a value that can't fire would look like a missed dip
 		point.Value = &r.Value
 	}
 	p.Points = append(p.Points, point)

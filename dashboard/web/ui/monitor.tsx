@@ -128,7 +128,7 @@ export function Preview({ of }: { of: ReturnType<typeof usePreview> }) {
   const method = tested?.points[1] && `Tested every ${spanWord(tested.every)}, on the previous ${spanWord(tested.over)}`
   return (
     <div class={'monitor-preview' + (pending ? ' pending' : '')}>
-      {tested && tested.points.length > 1 && (
+      {tested && tested.points.length > 1 && tested.points.some(p => p.value != null) && (
         <BandChart
           points={tested.points}
           format={formatOf(tested)}
