@@ -45,7 +45,7 @@ export function casePage(at) {
     await shows(page, 'the sentence', text('h1'), merged.sentence)
     await shows(page, 'the merge', text('.case-page .strip'), `Case ${former.id} is now part of this case.`)
     await shows(page, 'what can be stopped', figure(1), '€800.00')
-    await shows(page, 'what has shipped', figure(2), '€0.00')
+    await shows(page, 'no tile for what hasn’t happened', text('.case-figures > :nth-child(2) dt'), 'First flagged')
     await shows(page, 'the dots', count('.case-dot'), 16)
     const used = await page.$$eval('tr:has(a[title="Customer bridge"]) td:has(.case-dot)', cells =>
       cells.map(td => td.closest('table').rows[0].cells[td.cellIndex].querySelector('a').title))

@@ -153,15 +153,15 @@ function Figures({ of: { case: c, shipped, orders } }: { of: api.CaseDetail }) {
   const [title, sum] = unshipped(c)
   const someHeld = c.held.orders > 0 && sum !== c.held ? `, ${number(c.held.orders)} held or blocked` : ''
   const figures = [
-    [title, caseMoney(sum), ordersOf(sum) + someHeld],
-    ['Already shipped', caseMoney(shipped), ordersOf(shipped)],
+    sum.orders > 0 && [title, caseMoney(sum), ordersOf(sum) + someHeld],
+    shipped.orders > 0 && ['Already shipped', caseMoney(shipped), ordersOf(shipped)],
     ['First flagged', `${ago(c.started, present())} ago`, <When time={c.started} />],
     [
       newest ? 'Last order' : 'Last activity',
       `${ago(newest ?? c.last, present())} ago`,
       <When time={newest ?? c.last} />,
     ],
-  ]
+  ].filter(figure => !!figure)
   return (
     <dl class="panel case-figures">
       {figures.map(([title, value, note]) => (

@@ -7,7 +7,7 @@ import { Severity } from '../../icons.js'
 import { who } from '../../notice.js'
 import { Asked, EntityLink, Panel, Pill } from '../../parts.js'
 import { to, useUnsaved } from '../../router.js'
-import { STATUS, changeWord, short } from '../../say.js'
+import { STATUS, changeWord, plural, short } from '../../say.js'
 import { decideCase } from '../../ui/cases/dock.js'
 import { Listing } from '../../ui/listing.js'
 import { RiskBadge } from '../../ui/risk.js'
@@ -32,7 +32,7 @@ export function Orders({ of, path, version }: Props) {
       {word} · {number(count)}
     </button>
   )
-  const controls = (
+  const controls = (of.case.stoppable.orders > 0 || !!stoppable) && (
     <div class="seg s" role="group" aria-label="Which orders">
       {choice('', 'All', of.orders.total)}
       {choice('true', 'Not shipped', of.case.stoppable.orders)}
@@ -71,7 +71,11 @@ export function Orders({ of, path, version }: Props) {
                 </td>
                 <td class="hide-s">
                   <OrderState state={o.state} />{' '}
-                  {!!o.declines && <span class="sm muted">{number(o.declines)} declined</span>}
+                  {!!o.declines && (
+                    <span class="sm muted">
+                      {o.state === 'declined' ? plural(o.declines, 'time') : number(o.declines) + ' declined'}
+                    </span>
+                  )}
                 </td>
               </tr>
             ))}

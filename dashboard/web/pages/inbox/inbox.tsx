@@ -229,11 +229,7 @@ export function Inbox() {
           </div>
         )}
       </section>
-      {wide && current && (
-        <Preview of={current} place={`${place + 1} of ${f.number(Math.max(list?.total ?? 0, rows.length))}`}>
-          {!count && buttons}
-        </Preview>
-      )}
+      {wide && current && <Preview of={current}>{!count && buttons}</Preview>}
       {dialog}
     </main>
   )

@@ -29,7 +29,7 @@ export function useWide() {
   return wide
 }
 
-export function Preview({ of: c, place, children }: { of: Shown; place: string; children: ComponentChildren }) {
+export function Preview({ of: c, children }: { of: Shown; children: ComponentChildren }) {
   // Reading a case is audited, so it isn't followed.
   const detail = useAsk('/v1/cases/' + encodeURIComponent(c.id), { version: c.revision + c.counts.orders })
   const reasons: api.CaseReason[] = detail.data?.reasons ?? []
@@ -40,8 +40,6 @@ export function Preview({ of: c, place, children }: { of: Shown; place: string; 
         <div class="row">
           <Severity of={c.severity} />
           <Status of={c} />
-          <span class="sp" />
-          <span class="sm muted">{place}</span>
         </div>
         <h2>{c.sentence}</h2>
         {c.verdict && (
@@ -61,10 +59,12 @@ export function Preview({ of: c, place, children }: { of: Shown; place: string; 
               <dt>At risk</dt>
               <dd>{caseMoney(c.at_risk)}</dd>
             </div>
-            <div>
-              <dt>{unshipped(c)[0]}</dt>
-              <dd>{caseMoney(c.stoppable)}</dd>
-            </div>
+            {c.stoppable.orders > 0 && (
+              <div>
+                <dt>{unshipped(c)[0]}</dt>
+                <dd>{caseMoney(c.stoppable)}</dd>
+              </div>
+            )}
           </dl>
         )}
         <p class="sm muted">{moneyNote(c.at_risk)}</p>

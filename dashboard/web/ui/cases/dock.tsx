@@ -33,8 +33,8 @@ const BUTTONS: { action: Action; word: string; key: string; fits: (status: strin
   { action: 'close', word: 'Close case', key: 'e', fits: s => !isDecided(s), style: 'ghost' },
   { action: 'reopen', word: 'Reopen', key: 'r', fits: s => isDecided(s) || s === 'snoozed' },
   { action: 'false_positive', word: 'Not fraud', key: 'f', fits: s => !isDecided(s) || s === 'confirmed' },
-  { action: 'confirm', word: 'Block', key: 'b', fits: s => !isDecided(s), style: 'dan' },
-  { action: 'confirm', word: 'Block', key: 'b', fits: s => s === 'false_positive' },
+  { action: 'confirm', word: 'Block cards and devices', key: 'b', fits: s => !isDecided(s), style: 'dan' },
+  { action: 'confirm', word: 'Block cards and devices', key: 'b', fits: s => s === 'false_positive' },
   { action: 'confirm', word: 'Block more', key: 'b', fits: s => s === 'confirmed' },
 ]
 

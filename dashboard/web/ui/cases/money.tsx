@@ -31,7 +31,7 @@ export function unshipped({ status, stoppable, held, counts }: api.CaseSummary):
 
 /** Says how much of a case's money hasn't shipped. */
 export function stoppableText(c: api.CaseSummary) {
-  if (!c.at_risk.orders) return c.counts.blocked_at_checkout ? 'blocked at checkout' : 'nothing at risk'
+  if (!c.at_risk.orders) return c.counts.blocked_at_checkout ? 'blocked at checkout' : ''
   if (!c.stoppable.orders) return isDecided(c.status) ? 'shipped' : 'too late to stop'
   const [title, sum] = unshipped(c)
   return `${sum.orders === c.at_risk.orders ? '' : caseMoney(sum) + ' '}${title.toLowerCase()}`
