@@ -31,7 +31,7 @@ export function risk(at) {
 
     await t.test('a ring is held', async () => {
       await shows(casePage, 'the money', UNSHIPPED, 'Can still be stopped; €600.00; 6 orders')
-      await casePage.click('.case-dock .dan:has-text("Block")')
+      await casePage.click('.case-dock .dan:has-text("Block cards and devices")')
       await shows(casePage, 'the dialog', texts('dialog h2, dialog .dan'), 'Block; Block↵')
       await shows(casePage, 'the warning', text('.case-effect.unenforced'), /holds 6 orders.*To enforce holds/)
       const answer = casePage.waitForResponse(r => r.request().headers()['idempotency-key'])
@@ -127,6 +127,27 @@ export function risk(at) {
         'Blocked at checkout€70.001 order')
       await shows(page, 'the list of rules', texts('.rules .name small'), /\b1 blocked at checkout/)
       assert.doesNotMatch(await page.textContent('.rules'), /no matches/)
+    })
+
+    await t.test('a blocked order says to try again while its customer is allowed', async () => {
+      await shop.post('/v1/lists/block/entries', { kind: 'device', values: ['d-caller'], author: 'ana' })
+      const order = { order_id: 'ord-caller', customer_id: 'caller', currency: 'EUR', total: '70.00',
+        client: { device_id: 'd-caller' } }
+      const request = { order, payment: { amount: '70.00', method: 'card', card: { fingerprint: 'f-caller' } } }
+      const top = texts('.order-risk :is([role=status] .pill, h2, h3)')
+      const blocked = 'Blocked; Don’t accept payment for this order; Why'
+      assert.equal((await shop.decide(request, 'caller')).action, 'block')
+      await shop.send([JSON.stringify({ ...order, id: 'caller', type: 'order.created', time: new Date() })])
+      await until('the order is stored', () => shop.get('/v1/orders/ord-caller'))
+      await visit('/orders/ord-caller')
+      await shows(page, 'the order', top, blocked)
+      await page.click('text=Allow this customer')
+      await page.click('button:text-is("Allow")')
+      await shows(page, 'the order', top, 'The customer can try again; Why it was blocked')
+      assert.doesNotMatch(await page.innerText('.order-why'), /allow list/)
+      assert.equal((await shop.post('/v1/decide?dry_run=true', request)).action, 'approve')
+      await page.click('text=Stop allowing')
+      await shows(page, 'the order', top, blocked)
     })
 
     await t.test('a viewer gets no buttons', async () => {

@@ -8,6 +8,7 @@ import { who } from '../notice.js'
 import { Pill } from '../parts.js'
 import { entityOf, kindNoun, kindWord } from '../say.js'
 import { hasRole } from '../session.js'
+import { changes } from './cases/decide.js'
 import { ListDialog } from './listdialog.js'
 import { expiryOf, listName, removeEntry } from './listentries.js'
 
@@ -47,11 +48,15 @@ function Allow({ entity, isStopped, note }: Omit<Buyer, 'entities'> & { entity: 
   const { kind, answer, entries } = useEntries(entity)
   const [isAsking, setAsking] = useState(false)
   const entry = entries.find(e => e.list === 'allow')
+  function reload() {
+    answer.reload()
+    changes.value++ // the entry changes the verdict on the buyer's orders
+  }
   if (entry)
     return (
       <span class="row">
         <Pill of={['good', kindWord(kind) + ' allowed', 'check']} />
-        <button class="link sm" onClick={() => removeEntry(entry, answer.reload)}>
+        <button class="link sm" onClick={() => removeEntry(entry, reload)}>
           Stop allowing
         </button>
       </span>
@@ -65,8 +70,7 @@ function Allow({ entity, isStopped, note }: Omit<Buyer, 'entities'> & { entity: 
         <ListDialog
           list="allow"
           reason="Stopped by mistake"
-          {...{ entity, note }}
-          reload={answer.reload}
+          {...{ entity, note, reload }}
           onClose={() => setAsking(false)}
         />
       )}

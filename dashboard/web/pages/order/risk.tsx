@@ -1,21 +1,27 @@
 // The top of an order's page: its risk status, the reasons, the outcome, and what an analyst can do.
 import type * as api from 'weir/api'
+import { useLive } from '../../api.js'
 import { Fragment, h } from '../../html.js'
 import { EntityLink, Pill } from '../../parts.js'
 import { to } from '../../router.js'
 import { prose } from '../../say.js'
 import { hasRole } from '../../session.js'
 import { Observed, sourceLink } from '../../ui/assessment.js'
+import { changes } from '../../ui/cases/decide.js'
 import { useFew } from '../../ui/few.js'
 import { OUTCOMES, RiskBadge } from '../../ui/risk.js'
 import { Actions } from './decide.js'
 import { hasLeft } from './details.js'
-import { orderPath, useCurrent } from './load.js'
+import { orderPath } from './load.js'
 import { explain } from './outcome.js'
 
-function headline(order: api.Order, verdict: api.Verdict | null) {
+const isAllow = (r: api.AssessmentReason) => r.list === 'allow'
+
+function headline(order: api.Order, verdict: api.Verdict | null, allowed: api.AssessmentReason[]) {
   const { risk_status, state, outcome } = order
   if (state.deleted_at) return 'The shop deleted this order, so no figure counts it'
+  if (allowed.some(r => !r.entity?.startsWith('card:'))) return 'The customer can try again'
+  if (allowed.length) return 'The customer can try again with the allowed card'
   if (risk_status === 'blocked') return 'Don’t accept payment for this order'
   if (risk_status === 'challenged') return 'The shopper hasn’t passed the challenge'
   if (risk_status === 'held' && hasLeft(order)) return 'This order shipped despite its hold'
@@ -31,16 +37,23 @@ function headline(order: api.Order, verdict: api.Verdict | null) {
 }
 
 export function Risk({ of, decisions }: { of: api.Order; decisions: api.PastOrderDecision[] }) {
-  const verdict: api.Verdict | null = useCurrent(orderPath(of.order_id) + '/verdict').data
+  // The server doesn't push verdicts, so a colleague's allow entry shows first in the order's reasons.
+  const version = `${changes.value} ${of.risk_reasons?.some(isAllow)}`
+  const verdict: api.Verdict | null = useLive(orderPath(of.order_id) + '/verdict', { version }).data
   const isObserved = verdict?.would === 'review' || verdict?.would === 'block'
+  // The status keeps a refusal after the buyer is allowed, but the next checkout passes.
+  const wasRefused = of.risk_status === 'blocked' || of.risk_status === 'challenged'
+  const allowed = wasRefused && verdict?.action === 'approve' ? (of.risk_reasons?.filter(isAllow) ?? []) : []
+  const reasons = of.risk_reasons?.filter(r => !wasRefused || !isAllow(r)) ?? []
+  const title = allowed.length ? 'Why it was ' + of.risk_status : 'Why'
   return (
     <section class="panel order-risk" aria-label="Risk">
       <div>
         <div class="row" role="status">
-          <RiskBadge of={of.risk_status} />
-          {!!verdict?.score && <span class="sm muted">score {verdict.score}</span>}
+          {!allowed.length && <RiskBadge of={of.risk_status} />}
+          {!allowed.length && !!verdict?.score && <span class="sm muted">score {verdict.score}</span>}
         </div>
-        <h2>{headline(of, verdict)}</h2>
+        <h2>{headline(of, verdict, allowed)}</h2>
         {isObserved && <p class="warn">weir is only observing, so it tells your shop to approve.</p>}
         {verdict?.complete === false && <p class="muted">weir hasn’t judged all of this order’s events.</p>}
         <dl>
@@ -65,9 +78,7 @@ export function Risk({ of, decisions }: { of: api.Order; decisions: api.PastOrde
         </dl>
         {hasRole('analyst') && <Actions key={of.order_id} of={of} decisions={decisions} />}
       </div>
-      {!!of.risk_reasons?.length && (
-        <Why of={of.risk_reasons} title={of.risk_status === 'approved' ? 'What weir found' : 'Why'} />
-      )}
+      {reasons.length > 0 && <Why of={reasons} title={of.risk_status === 'approved' ? 'What weir found' : title} />}
     </section>
   )
 }
