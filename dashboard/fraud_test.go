@@ -184,7 +184,8 @@ func TestBrowserCallsAReplayNoDelay(t *testing.T) {
 		}}
 	s := d.serve(t, "127.0.0.1:0")
 	p := startBrowser(t).open(s.url+"/orders/o-old", 360, 780)
-	p.until("the events", `document.querySelector('#p-time + p')?.textContent`, "2 events")
+	p.until("the events", `String(document.querySelectorAll('.lrow button.tpo').length)`, "2")
+	p.until("nothing late", `document.querySelector('#p-time + p').textContent`, "")
 	p.until("no delays", `String(document.querySelectorAll('.lrow .tm span').length)`, "0")
 	if got := p.eval(`String(document.querySelectorAll('.lrow .warn').length)`); got != "0" {
 		t.Errorf("%s marks of lateness", got)
@@ -220,7 +221,7 @@ func TestBrowserShowsAnOrder(t *testing.T) {
 		"Order created; Payment captured; Shipped; Delivery")
 	p.until("what was late", `[...document.querySelectorAll('.lrow .pill.warn')].map(e => e.textContent).join()`, "Late 14 min")
 	p.until("the event of the address", `document.querySelector('.lrow.sel .pill').className`, "pill warn")
-	p.until("duplicates", `document.querySelector('#p-time + p').textContent`, "3 events, 2 duplicates ignored, 1 late")
+	p.until("duplicates", `document.querySelector('#p-time + p').textContent`, "2 duplicates ignored, 1 late")
 	p.until("money", `[...document.querySelectorAll('[aria-labelledby=p-money] td')].map(e => e.textContent).join(' ')`, "Total €412.80 Captured €412.80 Refunded €10.00 Paid in full 1 min")
 	p.until("findings", `[...document.querySelectorAll('[aria-labelledby=p-found] a')].map(e => e.getAttribute('href')).join()`, "/fraud/one,/rules/amount_mismatch")
 	p.until("the shop's own fields", `document.querySelector('[aria-labelledby=p-own] dl')?.textContent`, "Warehouse<b>berlin")

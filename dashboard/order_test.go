@@ -30,3 +30,12 @@ func TestBrowserShowsTermsWarningsAndDisputes(t *testing.T) {
 	p.until("only the loss in red", texts("[aria-labelledby=p-money] .bad"), "€4.00")
 	p.noErrors()
 }
+
+func TestBrowserCallsADeclinedOrderWhatTheListDoes(t *testing.T) {
+	d := openDesk()
+	d.orders["o-1"] = &table.Order{Created: true, CreatedAtMs: d.ago(time.Hour), Currency: "EUR", TotalMinor: 1000,
+		Entries: []*table.Entry{{Type: uint32(event.PaymentFailed), AtMs: d.ago(time.Hour), Counted: true}}}
+	p := startBrowser(t).open(d.serve(t, "127.0.0.1:0").url+"/orders/o-1", 390, 860)
+	p.until("the state", texts(".head .pill"), "Payment failed")
+	p.noErrors()
+}

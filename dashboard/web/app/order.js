@@ -27,7 +27,10 @@ const LANES = [['order', '--s1', 'box'], ['payment', '--s3', 'card'], ['shipment
 
 function remember(id) { try { localStorage.setItem(SEEN, JSON.stringify([id, ...seenOrders().filter(x => x !== id)].slice(0, 8))) } catch { /* private windows keep nothing */ } }
 
-const statusOf = o => o.status === 'dispatched' && o.state.unshipped ? ['warn', 'Partly shipped', 'truck'] : ORDER_STATUS[o.status]
+function statusOf({ status, state, timeline }) {
+  if (status === 'created' && timeline.some(e => e.type === 'payment.failed' && !e.undone)) return ORDER_STATUS.failed
+  return status === 'dispatched' && state.unshipped ? ['warn', 'Partly shipped', 'truck'] : ORDER_STATUS[status]
+}
 
 export function Order() {
   const { path, params } = route.value, id = path[1], by = params.get('by') === 'arrival' ? 'arrival' : 'event', at = params.get('event') ?? ''
@@ -109,7 +112,7 @@ function Timeline({ o, decisions, answers, by, at, onRaw }) {
   const first = [0, 1, 2, 3].map(l => rows.findIndex(r => r.lane === l)), last = [0, 1, 2, 3].map(l => rows.findLastIndex(r => r.lane === l)), late = rows.filter(r => r.tells).length
   const lane = (i, r) => LANES.map(([, c], l) => html`<i class=${'ln' + (l < 3 && first[l] < last[l] && i >= first[l] && i <= last[l] ? ' v' + (i === first[l] ? ' s' : i === last[l] ? ' e' : '') : '') + (r?.lane === l ? ' n' + (l === 3 ? ' tri' : l === 2 ? ' sq' : '') + (r.todo || r.answer || r.e && (!r.e.counted || HOLLOW.test(r.e.type)) ? ' hol' : '') : '')} style=${{ '--lc': `var(${c})` }}></i>`)
   const said = [
-    plural(o.timeline.length, 'event'), o.state.duplicates && plural(o.state.duplicates, 'duplicate') + ' ignored',
+    o.state.duplicates && plural(o.state.duplicates, 'duplicate') + ' ignored',
     answers.more && `the newest ${answers.list.length} checkout requests`,
     late && `${late} late`,
   ].filter(Boolean).join(', ')

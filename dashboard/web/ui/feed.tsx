@@ -13,6 +13,7 @@ import { RiskBadge, toned } from './risk.js'
 export const ORDER_STATUS: Record<string, string[]> = {
   waiting: ['warn', 'Waiting for order', 'clock'],
   created: ['', 'Created', 'box'],
+  failed: ['bad', 'Payment failed', 'x'],
   paid: ['good', 'Paid', 'check'],
   dispatched: ['info', 'Shipped', 'truck'],
   partly_delivered: ['warn', 'Partly delivered', 'truck'],
@@ -27,7 +28,7 @@ export function OrderStatus({ of }: { of: api.ListedOrder }) {
   if (of.disputed) return <Pill of={['bad', 'Disputed', 'flag']} />
   if (of.refunded && of.state !== 'cancelled')
     return <Pill of={['warn', of.partly_refunded ? 'Partly refunded' : 'Refunded', 'refresh']} />
-  if (of.failed && of.state === 'created') return <Pill of={['bad', 'Payment failed', 'x']} />
+  if (of.failed && of.state === 'created') return <Pill of={ORDER_STATUS.failed} />
   return <Pill of={toned(ORDER_STATUS[of.state], of.risk_status)} />
 }
 
