@@ -127,8 +127,8 @@ func (s *snapshot) notes(p period, l *Ledger) []Note {
 	add(l.Orders.Pending > 0 && p.to.Add(s.maturity.After) > s.maturity.Now(), "young",
 		"Disputes may still arrive for orders since %s.", s.date(max(p.from, s.maturity.Now().Add(-s.maturity.After))))
 	imported := s.count(p)[importedOrder]
-	add(imported > 0, "imported", "No rule has judged %s, so fraud among them doesn't count as missed.",
-		spelling.Count(imported, "imported order"))
+	add(imported > 0, "imported", "No rule has judged %s %s, so fraud among them doesn't count as missed.",
+		spelling.Number(int(imported)), spelling.Plural(imported, "imported order"))
 	add(p.from < s.kept, "expired", "Orders before %s are left out, because they or their matches may have expired.",
 		s.date(s.kept))
 	add(slices.ContainsFunc(s.gaps, func(g period) bool { return g.from < p.to && p.from < g.to }), "dropped",
