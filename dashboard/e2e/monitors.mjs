@@ -57,6 +57,13 @@ export function monitors(at) {
     await shows(page, 'the silence', text('.silence .pill'), /^Silenced until .*\d\d:\d\d$/)
     await page.click('button:text-is("Unsilence")')
     await page.click('button:text-is("Silence")')
+    await page.click('text=morning, 08:00')
+    await page.click('dialog .pri')
+    await shows(page, 'the silence', text('.silence .pill'), /^Silenced until .*08:00$/)
+    const [{ until: morning }] = (await shop.get('/v1/silences')).silences
+    assert.ok(Date.parse(morning) - Date.now() <= 86400e3, 'it ends on the next morning')
+    await page.click('button:text-is("Unsilence")')
+    await page.click('button:text-is("Silence")')
     await page.click('text=Choose the start and end')
     const day = new Date(Date.now() + 2 * 86400e3).toISOString().slice(0, 10)
     await page.getByLabel('From (').fill(day + 'T02:00')

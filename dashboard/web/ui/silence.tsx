@@ -13,7 +13,6 @@ import { silencedText } from './silenced.js'
 import { Form } from './form.js'
 
 const PATH = '/v1/silences'
-const LENGTHS = { '1h': '1 hour', '4h': '4 hours', '1d': '1 day', '7d': '1 week', '': 'Choose the start and end' }
 const changes = signal(0)
 
 /** Allows for a browser whose clock is a little behind the server's. */
@@ -83,8 +82,20 @@ function Question({ incident, monitor, onClose }: Subject & { onClose: () => voi
   const [length, setLength] = useState('1h')
   const [from, setFrom] = useState(toField(Date.now()))
   const [until, setUntil] = useState(toField(Date.now() + 3600e3))
+  // After midnight, tomorrow's morning would silence a whole working day.
+  const eight = fromField(toField(Date.now()).slice(0, 11) + '08:00').getTime()
+  const isEarly = Date.now() < eight
+  const lengths = {
+    '1h': '1 hour',
+    '4h': '4 hours',
+    morning: `Until ${isEarly ? 'this' : 'tomorrow'} morning, 08:00`,
+    '1d': '1 day',
+    '7d': '1 week',
+    '': 'Choose the start and end',
+  }
   async function save() {
-    const period = length ? { for: length } : { from: fromField(from), until: fromField(until) }
+    const chosen = length ? { for: length } : { from: fromField(from), until: fromField(until) }
+    const period = length === 'morning' ? { until: new Date(f.shiftDays(eight, isEarly ? 0 : 1)) } : chosen
     const subject = monitor ? { monitor } : { incident: incident?.id }
     const { body } = await ask(PATH, { method: 'POST', body: { ...subject, ...period, author: signature() } })
     onClose()
@@ -105,7 +116,7 @@ function Question({ incident, monitor, onClose }: Subject & { onClose: () => voi
       <Form verb="Silence" onSave={save}>
         <fieldset>
           <legend class="sr">How long</legend>
-          {Object.entries(LENGTHS).map(([value, words]) => (
+          {Object.entries(lengths).map(([value, words]) => (
             <label class="radio">
               <input type="radio" name="length" checked={value === length} onChange={() => setLength(value)} />
               {words}
