@@ -12,7 +12,7 @@ export const FORMATS: Record<string, string> = { email: 'email', slack: 'Slack',
 export const EVENTS: Record<string, [name: string, when: string]> = {
   incidents: ['Incidents', 'when one opens, and when it is resolved'],
   cases: ['Cases', 'one message for each fraudster or ring'],
-  daily_digest: ['Daily digest', 'yesterday’s sales, incidents and fraud, at 07:00; the first comes sooner'],
+  daily_digest: ['Daily digest', 'yesterday’s sales, incidents and fraud, at 07:00'],
   weekly_digest: ['Weekly digest', 'the same for last week, on Monday'],
   boards: ['Boards', 'those that your team chooses to send here'],
 }
