@@ -146,12 +146,13 @@ func TestBrowserShowsTheTableBehindAChart(t *testing.T) {
 	p.until("the windows", `String(document.querySelectorAll('[aria-labelledby=p-revenue] tbody tr').length)`, "24")
 	p.until("the table in the address", address("table"), "p-revenue")
 	p.until("the week before", `/[1-9]/.test(
-		document.querySelector('[aria-labelledby=p-revenue] tbody tr:last-child').cells[3].textContent)`, "true")
+		document.querySelector('[aria-labelledby=p-revenue] tbody tr:nth-last-child(2)').cells[3].textContent)`, "true")
 	p.eval(`URL.createObjectURL = blob => { blob.text().then(text => { window.saved = text }); return 'data:,' }`)
 	choose("Save as CSV")
 	p.until("a file", `window.saved?.includes('From,To,Money captured (EUR),A week earlier (EUR)\r\n')`, "true")
 	p.until("its rows", `window.saved.match(/^2025/gm).length`, "24")
-	p.until("its last", `/^2025-03-11T12:00:00Z,2025-03-11T13:00:00Z,[\d.]+,[\d.]+\r$/m.test(window.saved)`, "true")
+	p.until("its last, which is unfinished and so not compared",
+		`/^2025-03-11T12:00:00Z,2025-03-11T13:00:00Z,[\d.]+,\r$/m.test(window.saved)`, "true")
 	p.mustFit()
 	p.noErrors()
 }

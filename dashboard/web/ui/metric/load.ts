@@ -321,7 +321,9 @@ export async function loadChart(
     const p = present.get(start)
     // The 31st has no counterpart in a shorter month.
     const then = drawn && total.earlier && drawn(start) < drawn(bounds[i + 1]) ? drawn(start) : null
-    const previous = then ? { value: valueAt(before, past.get(then), then), start: iso(then) } : undefined
+    // Beside the whole of its counterpart, an unfinished last window would look like a fall.
+    const isPartial = i === bounds.length - 2 && bounds[i + 1] > watermark && !isAverage(view)
+    const previous = then && !isPartial ? { value: valueAt(before, past.get(then), then), start: iso(then) } : undefined
     // Several overlapping windows are open at once, and would look like a fall.
     const hidden = overlaps(view.metric) && start + lengthOf(view, step) > watermark
     const value = hidden ? null : valueAt(now, p, start)
