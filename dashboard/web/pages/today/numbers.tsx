@@ -157,7 +157,7 @@ export function Matrix({ day, incidents }: { day: Day; incidents: api.Incident[]
   return (
     <Panel
       id="p-matrix"
-      title="Payments that succeed"
+      title="Payment success rate"
       what={failing.length ? `since ${timeOn(day, Date.parse(range.from))}` : 'by country and method'}
       span={5}
       controls={
@@ -165,7 +165,7 @@ export function Matrix({ day, incidents }: { day: Day; incidents: api.Incident[]
           <a class="link sm" href={exploreLink({ metric: SUCCESS, by, ...range })}>
             Show all
           </a>
-          <AddToBoard name="Payments that succeed" of={{ show: 'table', metric: SUCCESS, by, range: 'today' }} />
+          <AddToBoard name="Payment success rate" of={{ show: 'table', metric: SUCCESS, by, range: 'today' }} />
         </>
       }
     >

@@ -90,7 +90,7 @@ export function Recent({ incidents, isPast, hasRates }: Props) {
       span={12}
       of={[sales.asked, payments.asked]}
       controls={
-        <ul class="today-methods" aria-label="Payments that succeed">
+        <ul class="today-methods" aria-label="Payment success rate">
           {payments.methods.slice(0, hasRates ? MAX_METHODS : 0).map(({ name, count, succeeded }) => (
             <li
               key={name}
