@@ -5,6 +5,7 @@ import { Icon } from './icons.js'
 import { Dialog } from './parts.js'
 import { RANGES } from './model.js'
 import { choose, ordersAt, rangeName, shownSpan } from './store.js'
+import { lastOrder } from './range.js'
 import { route } from './router.js'
 import * as f from './format.js'
 
@@ -20,7 +21,9 @@ export function RangePicker() {
     if (range === 'custom') ask(true)
     else if (range !== 'now') choose({ range })
   }
-  const options = list => list.map(r => html`<option value=${r.name}>${r.label}</option>`)
+  // Once orders have stopped, "Last 90 days" aren't the last 90 days, so the chosen range shows its dates.
+  const isDated = r => r.name === value && value !== 'all' && (last || lastOrder(Date.now()))
+  const options = list => list.map(r => html`<option value=${r.name}>${rangeWord(isDated(r) ? span : r)}</option>`)
   return html`<label class="btn pick"><${Icon} name="clock" />
       <select value=${value} onChange=${chosen} aria-label="Time range">
         ${value === 'now' && html`<option value="now">${params.get('to') ? rangeWord(span) : 'Custom range'}</option>`}
