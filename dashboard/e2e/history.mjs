@@ -165,6 +165,9 @@ export const history = at =>
       await page.keyboard.press('Enter')
       await shows(page, 'the cell’s orders', LISTED, '2025-02-04-1')
       await page.goto(shop.url + '/overview?range=year')
+      await page.waitForSelector('.board .picture-heat .picture-field:not([aria-label*=highest])')
+      assert.doesNotMatch(await page.textContent('.picture-shades'), /Highest/, 'the weekdays are uneven')
+      await page.goto(shop.url + '/overview?from=2025-02-03&to=2025-03-10')
       await page.waitForSelector('.board .picture-heat [aria-label$="The highest is Monday, 14:00: 6"]')
 
       // The totals of an average are not the sums of its cells.

@@ -91,10 +91,16 @@ export function axisOf(view: View, field: string, figures: Figure[], most: numbe
   return { field, ticks: inOrder([field], (isFiltered ? seen : sequenceOf(field, seen)).map(tickOf)), isCut: false }
 }
 
+const daysIn = ({ from, until }: Period) => Math.round((f.startOfDay(until - 1, 1) - f.startOfDay(from)) / 86400e3)
+
+/** Reports whether a split adds up more of some weekdays than of others. */
+export const isUneven = (view: View, period: Period) =>
+  view.by.includes('weekday') && !isAverage(view) && daysIn(period) > 7 && daysIn(period) % 7 > 0
+
 /** Names the weekdays that a range has once more than the others, if that raises their totals by over a tenth. */
-export function extraWeekdays(view: View, { from, until }: Period) {
-  const days = Math.round((f.startOfDay(until - 1, 1) - f.startOfDay(from)) / 86400e3)
-  if (!view.by.includes('weekday') || isAverage(view) || days < 7 || days > 70 || days % 7 === 0) return ''
+export function extraWeekdays(view: View, period: Period) {
+  const [{ from }, days] = [period, daysIn(period)]
+  if (!isUneven(view, period) || days > 70) return ''
   const first = new Date(from + f.offset(from)).getUTCDay() + 6
   const names = Array.from({ length: days % 7 }, (_, i) => CYCLES.weekday[(first + i) % 7])
   return 'with an extra ' + (names.length > 2 ? `${names[0]} to ${names.at(-1)}` : names.join(' and '))

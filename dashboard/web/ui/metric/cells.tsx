@@ -26,6 +26,8 @@ interface Props {
   label: string
   unit: string
   isAverage: boolean
+  /** The cells can be compared fairly, so the highest is singled out. */
+  hasPeak?: boolean
 }
 
 const CHAR_WIDTH = 7.5
@@ -62,14 +64,14 @@ function Labels({ axis: { field, ticks }, room }: { axis: Axis; room: number }) 
   )
 }
 
-interface FieldProps extends Pick<Props, 'format' | 'label'> {
+interface FieldProps extends Pick<Props, 'format' | 'label' | 'hasPeak'> {
   cells: Cell[]
   columns: number
   children: (cell: Cell) => ComponentChildren
 }
 
 /** Lays out cells that the pointer or the arrow keys read. A click or Enter opens a cell's orders. */
-function Field({ cells, columns, format, label, children }: FieldProps) {
+function Field({ cells, columns, format, label, hasPeak, children }: FieldProps) {
   const [at, setAt] = useState(-1)
   const isTouch = useRef(false)
   const say = (cell: Cell) => `${cell.word}: ${format(cell.value)}`
@@ -90,7 +92,7 @@ function Field({ cells, columns, format, label, children }: FieldProps) {
         style={{ gridTemplateColumns: `repeat(${columns}, minmax(0, 1fr))` }}
         tabIndex={0}
         role="img"
-        aria-label={`${label}. The highest is ${say(highest(cells))}`}
+        aria-label={hasPeak ? `${label}. The highest is ${say(highest(cells))}` : label}
         aria-description="Use the arrow keys to move, and Enter to list the orders."
         onKeyDown={press}
         onBlur={() => setAt(-1)}
@@ -121,7 +123,7 @@ function Field({ cells, columns, format, label, children }: FieldProps) {
   )
 }
 
-export function Bars({ axes: [axis], cellOf, format, label, unit }: Props) {
+export function Bars({ axes: [axis], cellOf, format, label, unit, hasPeak }: Props) {
   const [root, [width, height]] = useBox()
   const cells = axis.ticks.map(tick => cellOf(tick))
   const values = cells.map(cell => cell.value ?? 0)
@@ -131,7 +133,7 @@ export function Bars({ axes: [axis], cellOf, format, label, unit }: Props) {
   const room = (width - left) / cells.length
   const write = (value: number | null) => format(value, unit === 'money' ? Math.max(...values) : undefined)
   const hasRoom = widthOf(values.map(write)) <= room
-  const peak = highest(cells)
+  const peak = hasPeak ? highest(cells) : null
   return (
     <div class="picture picture-bars" ref={root} style={{ '--left': left + 'px' }}>
       <div class="picture-scale" aria-hidden="true">
@@ -141,11 +143,11 @@ export function Bars({ axes: [axis], cellOf, format, label, unit }: Props) {
           </div>
         ))}
       </div>
-      <Field {...{ cells, format, label }} columns={cells.length}>
+      <Field {...{ cells, format, label, hasPeak }} columns={cells.length}>
         {cell =>
           !!cell.value && (
             <i
-              class={cell.value === peak.value ? 'peak' : ''}
+              class={cell.value === peak?.value ? 'peak' : ''}
               style={{ bottom: share(Math.min(0, cell.value) - min), height: share(Math.abs(cell.value)) }}
             >
               {(hasRoom || cell === peak) && <span>{write(cell.value)}</span>}
@@ -158,7 +160,7 @@ export function Bars({ axes: [axis], cellOf, format, label, unit }: Props) {
   )
 }
 
-export function HeatMap({ axes: [rows, columns], cellOf, format, label, unit, isAverage }: Props) {
+export function HeatMap({ axes: [rows, columns], cellOf, format, label, unit, isAverage, hasPeak }: Props) {
   const [root, [width]] = useBox()
   const cells = rows.ticks.flatMap(row => columns.ticks.map(column => cellOf(row, column)))
   const { low, high, shareOf } = shadesOf(cells, isAverage)
@@ -175,13 +177,17 @@ export function HeatMap({ axes: [rows, columns], cellOf, format, label, unit, is
           <bdi class="ell">{tick.short ?? tick.word}</bdi>
         ))}
       </div>
-      <Field {...{ cells, format, label }} columns={columns.ticks.length}>
+      <Field {...{ cells, format, label, hasPeak }} columns={columns.ticks.length}>
         {cell => <i class={'shade-' + Math.ceil(SHADES * shareOf(cell))}>{hasRoom && write(cell)}</i>}
       </Field>
       <Labels axis={columns} room={room} />
       <div class="picture-shades">
         <span class="sp ell">
-          Highest: <bdi class="b">{peak.word}</bdi>
+          {hasPeak && (
+            <>
+              Highest: <bdi class="b">{peak.word}</bdi>
+            </>
+          )}
         </span>
         <span>{format(low)}</span>
         {Array.from({ length: SHADES }, (_, i) => (

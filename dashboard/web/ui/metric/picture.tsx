@@ -6,7 +6,7 @@ import { Asked, Panel, State } from '../../parts.js'
 import { coverageNote } from '../../shop.js'
 import { BandChart } from '../band.js'
 import { Behind, Warnings } from '../notes.js'
-import { axisOf, extraWeekdays, filtersOf, inOrder, keyOf } from './axes.js'
+import { axisOf, extraWeekdays, filtersOf, inOrder, isUneven, keyOf } from './axes.js'
 import type { Tick } from './axes.js'
 import { Bars, HeatMap, Pivot } from './cells.js'
 import type { Cell } from './cells.js'
@@ -65,8 +65,9 @@ function Picture({ view, data, label, onPick }: Pick<Props, 'view' | 'onPick'> &
     }
   }
   const props = { axes: data.axes, cellOf, format, label, unit: view.metric.unit, isAverage: isAverage(view) }
-  if (data.draw === 'bars') return <Bars {...props} />
-  if (data.draw === 'heat') return <HeatMap {...props} />
+  const hasPeak = !isUneven(view, data.period)
+  if (data.draw === 'bars') return <Bars {...props} hasPeak={hasPeak} />
+  if (data.draw === 'heat') return <HeatMap {...props} hasPeak={hasPeak} />
   if (data.draw === 'pivot') return <Pivot {...props} />
   const lines = data.axes[0].ticks.map(tick => cellOf(tick))
   return (
