@@ -35,7 +35,6 @@ func TestPageCalculationsAndFormatting(t *testing.T) {
 			`"2026-03-02T03:00Z"`},
 		{"an axis of durations has round ticks", `[480, 57.8 * 86400].map(s => m.durationAxis(s, 5))`,
 			`[[480,4],[5184000,4]]`},
-		{"a shadow rule leaves no mark", `say.ruleChange({ effects: [{ kind: 'rule', id: 'a', to: 'shadow' }] })`, `""`},
 		{"an entity's first order", `['0s', '2h'].map(observed => say.predicate({ text: 'x < 3h', observed, operator: '<',
 			feature: 'since_first(order.created by device, 30d)', threshold: '3h' }).what)`,
 			`["This is the device’s first order in 30 d","The device’s first order in 30 d was 2 h earlier"]`},
@@ -70,11 +69,6 @@ func TestPageCalculationsAndFormatting(t *testing.T) {
 		{"delayed parcel has shipped", `say.isOver({ typology: 'operations', resolved: true })`, `true`},
 		{"delayed parcel has not shipped", `say.isOver({ typology: 'operations', episode: 'active' })`, `false`},
 		{"fraud is not over when its episode ends", `say.isOver({ typology: 'card_testing', episode: 'ended' })`, `false`},
-
-		{"edited rule stays live", `say.ruleChange({ effects: [
-			{ kind: 'rule', id: 'card_testing', change: 'changed', from: 'live', to: 'live' }] })`, `"Card testing changed"`},
-		{"paused rule", `say.ruleChange({ effects: [
-			{ kind: 'rule', id: 'card_testing', change: 'state', from: 'live', to: 'paused' }] })`, `"Card testing paused"`},
 
 		{"one event of either type is singular", `say.predicate({ text: 'n >= 1', observed: '1', operator: '>=',
 			feature: 'count(account.address_changed, account.email_changed by customer, 1d)', threshold: '1' }).what`,

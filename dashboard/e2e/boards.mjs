@@ -193,7 +193,7 @@ export function boards(at) {
     await send('PUT', '/v1/boards/ops', JSON.stringify({ title: 'Operations', panels: [] }))
     const page = await open(browser, null, { author: 'ana' })
     for (const [path, name] of [['/inbox?show=stuck'], ['/inbox?show=stuck&rule=' + rule],
-      ['/reports/delivery', 'Between stages'], ['/', 'Payments that succeed']]) {
+      ['/reports/delivery', 'Between stages'], ['/', 'Payment success rate']]) {
       await page.goto(shop.url + path)
       if (!name) await page.waitForSelector('.alert-table')
       if (path === '/') await page.locator('.today-more').evaluate(fold => { fold.open = true })
@@ -299,9 +299,12 @@ export function boards(at) {
     await tool('Set a monthly goal')
     await page.fill('dialog input', '9000000')
     await page.click('dialog .pri')
+    await shows(page, 'the notice', NOTICE, /^Set the monthly goal/)
+    assert.equal(await page.locator('.metric-goal').count(), 0, 'a chart of hours has no monthly goal')
+    await page.selectOption('[aria-label="Time range"]', 'month')
     await page.waitForSelector('[data-panel=revenue] .metric-goal-bar')
 
-    await page.goto(`${shop.url}/reports?${HOURS}`)
+    await page.goto(`${shop.url}/reports?range=month`)
     await shows(page, 'the mark in a report', text('.band-chart text.t'), 'Newsletter')
     await agrees(page, 'the month’s progress', text('.metric-goal b'),
       async () => '€' + Math.round(await sum('total_sales', 'from=2026-03-01&to=2026-04-01') / 100).toLocaleString('en-GB'))

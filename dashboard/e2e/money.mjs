@@ -34,25 +34,26 @@ export function money(at) {
     await close(page)
   })
 
-  test('the tiles have the orders and the average order of the whole range', async () => {
+  test('the tiles have the paid orders and the average order of the whole range', async () => {
     const { browser, shop } = at(), day = 'from=2026-03-02&to=2026-03-03'
     const page = await open(browser, `${shop.url}/overview?${day}&currency=EUR`)
     const total = async (metric, where = '') =>
       (await shop.get(`/v1/metrics/${metric}?window=all&${day}${where}`)).series[0].points[0].value
-    await shows(page, 'orders', tile('Orders'), (await total('orders', '&where=currency:EUR')).toLocaleString('en-GB'))
+    await shows(page, 'paid orders', tile('Paid orders'),
+      (await total('paid_orders', '&source=facts&where=currency:EUR')).toLocaleString('en-GB'))
     await shows(page, 'the average order', tile('Average order value'),
       '€' + (await total('average_order_value', '&source=facts&where=currency:EUR') / 100).toFixed(2))
+    await shows(page, 'that a long list shows whole rows', `(list => list.scrollHeight > list.clientHeight &&
+      list.clientHeight % list.querySelector('li').offsetHeight)(
+      document.querySelector('[data-panel=products] .board-whole-rows'))`, 0)
     await close(page)
   })
 
-  test('a copied link keeps its time range, and changes close together share a label', async () => {
+  test('a copied link keeps its time range, and marks close together share a label', async () => {
     const { browser, shop } = at(), page = await open(browser, '', { permissions: ['clipboard-read', 'clipboard-write'] })
-    const status = await shop.get('/v1/status'), { meta } = await shop.get('/v1/metrics')
-    const revisions = [0, 1, 2].map(revision => ({ revision, at: new Date(Date.parse(meta.watermark) - 3600e3).toISOString() }))
-    const effects = [{ kind: 'rule', id: 'trial', change: 'added', to: 'shadow' }] // which gets no mark
-    revisions.push({ ...revisions[2], revision: 3, effects })
-    await mock(page, '**/v1/status', r => r.fulfill({ json: { ...status, rules: { ...status.rules, revision: 2 } } }))
-    await page.route('**/v1/rulebook/revisions', r => r.fulfill({ json: { revisions } }))
+    const time = new Date(Date.parse((await shop.get('/v1/metrics')).meta.watermark) - 3600e3).toISOString()
+    const marks = ['Newsletter', 'Sale'].map(text => ({ id: text, text, time }))
+    await mock(page, '**/v1/marks', r => r.fulfill({ json: { marks } }))
     await page.goto(shop.url + '/overview?range=24h')
     await shows(page, 'the labels', `[...document.querySelectorAll('[data-panel=revenue] text.t')].map(e => e.textContent).join()`, '2 marks')
     await page.click('button:text-is("Share")')

@@ -170,13 +170,3 @@ export function predicate(p) {
 /** What a change in an alert's history was. */
 export const changeWord = what => ({ opened: 'Rule matched', ended: 'Stopped matching', merged: 'Merged with another match', withdrawn: 'Withdrawn: the rule no longer matches', acknowledge: 'Acknowledged', confirm: 'Marked as fraud',
   false_positive: 'Marked as not fraud', snooze: 'Snoozed', close: 'Closed', reopen: 'Reopened', assign: 'Assigned', comment: 'Comment' }[what] ?? sentence(what))
-
-/** Says what a revision did to live rules: "Card testing paused". Returns '' if it changed only other rules. */
-export function ruleChange({ revision, effects = [] }) {
-  if (!effects.some(e => e.kind === 'rule')) return `Rules, revision ${revision}`
-  const rules = effects.filter(e => e.kind === 'rule' && [e.from, e.to].includes('live'))
-  if (!rules.length) return ''
-  if (rules.length > 1) return plural(rules.length, 'rule') + ' changed'
-  const [{ id, from, to, change }] = rules
-  return `${sentence(id)} ${to && to !== from ? to : change}`
-}

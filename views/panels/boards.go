@@ -123,7 +123,7 @@ func (p *boardPanel) check() error {
 func defaultOverview() boardBody {
 	const sales = "total_sales"
 	var all []boardPanel
-	for i, name := range []string{sales, "orders", "average_order_value", "payment_success_rate", "time_to_ship",
+	for i, name := range []string{sales, "paid_orders", "average_order_value", "payment_success_rate", "time_to_ship",
 		"on_time_rate"} {
 		all = append(all, boardPanel{ID: "total-" + name, Show: "number", Metric: name, Width: 2, Height: 2,
 			Optional: i > 2})

@@ -39,12 +39,11 @@ export interface Scope {
   /** The page's range, comparison and filters. */
   view: View
   catalogue: Catalogue
-  marks: { time: string; text: string }[]
   reports: Reports
 }
 
 /** Under a filter on items, these figures would still count whole orders, so those of the items take their place. */
-const OF_ITEMS: Record<string, string> = { [SALES]: 'product_sales', orders: 'units_sold' }
+const OF_ITEMS: Record<string, string> = { [SALES]: 'product_sales', orders: 'units_sold', paid_orders: 'units_sold' }
 
 const missingField = (metric: Metric, panel: Pin) =>
   [...filtersOf(panel).map(fieldOf), ...(panel.by ?? [])].find(field => !fieldsOf(metric).includes(field))
@@ -139,7 +138,6 @@ function Figure({ panel, name, frame: plain, scope }: { panel: Pin; name: string
       {...props.frame}
       {...{ view, catalogue, note }}
       span={6}
-      marks={scope.marks}
       onPick={!panel.range && !route.value.params.has('wall') ? zoom : undefined}
     >
       {chart => (

@@ -27,11 +27,16 @@ export function Funnel({ frame, view, catalogue, note }: FigureProps) {
   const now = Object.fromEntries(figures.map(figure => [figure.labels.stage, figure.value]))
   // A stage that the shop never reports would look as if every order got stuck before it.
   const isSent = ([stage]: string[]) => now[stage] || !NEEDS[stage] || !received.data || has(NEEDS[stage])
-  const steps = STAGES.filter(isSent).map(([stage, word], i, sent) => {
-    const count = now[stage] ?? 0
-    const [share, step] = [now.created, now[sent[i - 1]?.[0]]].map(whole => (whole ? count / whole : null))
-    return { stage, word, count, share, step }
-  })
+  // With cash on delivery, more orders are shipped than paid, and the funnel would widen again.
+  const narrows = ([stage]: string[], i: number, all: string[][]) =>
+    i === 0 || !all.slice(i).some(([later]) => now[later]! > (now[stage] ?? 0))
+  const steps = STAGES.filter(isSent)
+    .filter(narrows)
+    .map(([stage, word], i, sent) => {
+      const count = now[stage] ?? 0
+      const [share, step] = [now.created, now[sent[i - 1]?.[0]]].map(whole => (whole ? count / whole : null))
+      return { stage, word, count, share, step }
+    })
   const percent = { r: true, write: (share: number) => f.percentText(share) }
   const table = () => ({
     name: 'funnel',

@@ -1,18 +1,16 @@
 // The boards. Overview is the first of them, and any can be the wall screen.
 import { useEffect, useLayoutEffect, useState } from 'preact/hooks'
 import type * as api from 'weir/api'
-import { useAsk } from '../../api.js'
 import * as f from '../../format.js'
 import { h } from '../../html.js'
 import { Icon } from '../../icons.js'
 import { tell, undoLast, useKeys } from '../../notice.js'
 import { Asked, State } from '../../parts.js'
 import { go, route } from '../../router.js'
-import { plural, ruleChange } from '../../say.js'
+import { plural } from '../../say.js'
 import { hasRole } from '../../session.js'
 import { filters } from '../../store.js'
 import { Unchecked } from '../../ui/caveats.js'
-import { useHealth } from '../../ui/health.js'
 import { openIncidents } from '../../ui/inbox.js'
 import { lazy } from '../../ui/lazy.js'
 import { PanelDialog } from '../../ui/metric/addtoboard.js'
@@ -35,14 +33,6 @@ const MailDialog = lazy(() => import('./mail.js').then(m => m.MailDialog))
 const Menus = lazy(() => import('./menus.js').then(m => m.Menus))
 const BoardDialog = lazy(() => import('./manage.js').then(m => m.BoardDialog))
 
-/** Returns the changes of the rules as marks. Revision 0 is the starting point, not a change. */
-function useRuleChanges() {
-  const revision = useHealth().status?.rules?.revision ?? 0
-  const asked = useAsk(revision > 0 ? '/v1/rulebook/revisions' : null, { version: revision })
-  const revisions: { at: string; revision: number }[] = asked.data?.revisions ?? []
-  return revisions.map(r => ({ time: r.at, text: r.at && r.revision > 0 ? ruleChange(r) : '' })).filter(m => m.text)
-}
-
 /** Names the open incidents on the wall, which hides the Inbox's red badge. */
 function Trouble() {
   const [worst, ...others] = openIncidents.value.data?.incidents ?? []
@@ -57,7 +47,6 @@ function Trouble() {
 export function Boards({ id, reports }: { id?: string; reports: Reports }) {
   const catalogue = useCatalogue()
   const { asked, boards } = useBoards()
-  const marks = useRuleChanges()
   const [wantsToArrange, setArranging] = useState(false)
   const [dialog, setDialog] = useState<'' | 'panel' | 'new' | 'copy' | 'rename' | 'mail'>('')
   // The page keeps this dialog, so that it outlasts its panel.
@@ -88,7 +77,7 @@ export function Boards({ id, reports }: { id?: string; reports: Reports }) {
   const period = view && periodOf(view, watermarkOf(catalogue, view))
   const when =
     period && `${spanWord(period)} ${period.step.tz === 'UTC' && f.zone() !== 'UTC' ? 'in UTC days' : f.zoneWord()}`
-  const scope = view && { view, catalogue, marks, reports }
+  const scope = view && { view, catalogue, reports }
   const preview = (panel: api.BoardPanel) => scope && <Content panel={panel} scope={scope} inert />
   const mayEdit = hasRole('analyst') && isFilled && !isWall() && !!board
   const isArranging = mayEdit && wantsToArrange

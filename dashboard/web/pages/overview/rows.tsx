@@ -44,32 +44,34 @@ export function Rows({ frame, view: asked, catalogue, note }: FigureProps) {
     <Panel {...frame} strip={<Warnings of={[note, coverage, ...warnings]} />} of={[{ ready: !!data }]} table={table}>
       <Asked of={loaded}>
         {!all.length && <State icon="inbox" title="None in this range" />}
-        <ul class="board-rows" ref={box}>
-          {rows.map(r => {
-            const isChosen = slice(r).every(([field, value]) => hasFilter(field, value))
-            const flip = () => slice(r).forEach(([field, value]) => (isChosen ? dropFilter : addFilter)(field, value))
-            const where = [...view.where.filter(([label]) => !by.includes(label)), ...slice(r)]
-            return (
-              <li key={keyOf(r)}>
-                <button
-                  aria-pressed={isChosen}
-                  title={(isChosen ? 'Remove filter ' : 'Filter by ') + wordOf(r)}
-                  onClick={flip}
-                >
-                  {most > 0 && <Bar share={(r.value ?? 0) / most} />}
-                  <bdi class="ell">{wordOf(r)}</bdi>
-                </button>
-                <b class="b">
-                  <Behind href={r.count > 0 && ordersOf(data!.period, where)}>
-                    {formatOf(metric, r, most)(r.value)}
-                  </Behind>
-                </b>
-                <Change view={view} row={r} />
-              </li>
-            )
-          })}
-        </ul>
-        {all.length > MAX_SHOWN && <p class="muted sm">Open it in Explore to see more rows.</p>}
+        <div class="board-whole-rows">
+          <ul class="board-rows" ref={box}>
+            {rows.map(r => {
+              const isChosen = slice(r).every(([field, value]) => hasFilter(field, value))
+              const flip = () => slice(r).forEach(([field, value]) => (isChosen ? dropFilter : addFilter)(field, value))
+              const where = [...view.where.filter(([label]) => !by.includes(label)), ...slice(r)]
+              return (
+                <li key={keyOf(r)}>
+                  <button
+                    aria-pressed={isChosen}
+                    title={(isChosen ? 'Remove filter ' : 'Filter by ') + wordOf(r)}
+                    onClick={flip}
+                  >
+                    {most > 0 && <Bar share={(r.value ?? 0) / most} />}
+                    <bdi class="ell">{wordOf(r)}</bdi>
+                  </button>
+                  <b class="b">
+                    <Behind href={r.count > 0 && ordersOf(data!.period, where)}>
+                      {formatOf(metric, r, most)(r.value)}
+                    </Behind>
+                  </b>
+                  <Change view={view} row={r} />
+                </li>
+              )
+            })}
+          </ul>
+          {all.length > MAX_SHOWN && <p class="muted sm">Open it in Explore to see more rows.</p>}
+        </div>
       </Asked>
     </Panel>
   )

@@ -107,8 +107,6 @@ interface Props {
   /** The first items of the panel's menu. */
   menu?: unknown[]
   footer?: ComponentChildren
-  /** Marks of the caller's own. */
-  marks?: { time: string; text: string }[]
   /** Caveats of the caller's own. */
   note?: string | string[]
   /** The caller shows the total and its comparison, and `note` has the answer's warnings. */
@@ -126,7 +124,6 @@ export function MetricChart({
   view,
   catalogue,
   menu = [],
-  marks: own = [],
   note,
   bare,
   onPick,
@@ -137,7 +134,7 @@ export function MetricChart({
   ...panel
 }: Props) {
   const loaded = useLoaded({ ...view, by: [] }, catalogue, loadChart)
-  const marks = [...(useLive('/v1/marks').data?.marks ?? []), ...own]
+  const marks: api.Mark[] = useLive('/v1/marks').data?.marks ?? []
   const mayHaveGoal = /count|sum/.test(view.metric.kind) && !overlaps(view.metric)
   const goals = useLive(mayHaveGoal ? '/v1/goals' : null, { minor: true })
   const keyOf = (metric: string, where: string[]) => [metric, ...new Set([...where].sort())].join()
@@ -171,7 +168,7 @@ export function MetricChart({
         {span === 12 && <Peak view={view} chart={chart} ordersOf={ordersOf} />}
         {span > 6 && <Key view={view} chart={chart} />}
       </p>
-      {goal && <Progress goal={goal} view={view} catalogue={catalogue} />}
+      {goal && chart.period.months === 1 && <Progress goal={goal} view={view} catalogue={catalogue} />}
       {above?.(chart)}
       {!chart.figures[0].count && <p class="muted sm">None in this range.</p>}
       {hasHistory && (
