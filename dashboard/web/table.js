@@ -28,9 +28,12 @@ export function download(name, texts, type) {
   setTimeout(() => URL.revokeObjectURL(a.href), 10_000)
 }
 
-/** Saves a table. The byte order mark tells Excel that it is UTF-8. */
+/** Saves a table, named after its `period` if it has one. The byte order mark tells Excel that it is UTF-8. */
 export async function save(table) {
   const t = table(), { csv, time } = await import('./csv.js') // few visits need it
-  const now = t.dated ? '' : '-' + time(Date.now()).slice(0, 16).replace(':', '')
-  download(`weir-${t.name}${now}.csv`, ['\ufeff', csv({ ...t, warnings: material(t.warnings) })], 'text/csv;charset=utf-8')
+  const when = t.period
+    ? [t.period.from, Math.min(t.period.to - 1, Date.now())].map(at => time(at).slice(0, 10)).join('-to-')
+    : time(Date.now()).slice(0, 16).replace(':', '')
+  download(`weir-${t.name}-${when}.csv`, ['\ufeff', csv({ ...t, warnings: material(t.warnings) })],
+    'text/csv;charset=utf-8')
 }

@@ -9,7 +9,7 @@ import { Asked, Panel, State } from '../../parts.js'
 import { route, set } from '../../router.js'
 import { useStores } from '../../stores.js'
 import { LIMIT } from '../../ui/disputes.js'
-import { productField } from '../../ui/figures.js'
+import { productField, titleOf as fieldTitle } from '../../ui/figures.js'
 import { lookUp } from '../../ui/known.js'
 import { AdminLink } from '../../ui/named.js'
 import { Change } from '../../ui/metric/change.js'
@@ -143,7 +143,8 @@ function columnsOf(
 export function fileOf(view: View, by: string[], measures: Measure[], rows: Row[], warnings: string[]) {
   const { currency, exponent } = currencyOf(view)
   const units: Record<string, string> = { money: ` (${currency})`, seconds: ' (seconds)' }
-  const cell = (m: Measure, value: number | null) => (value && m.unit === 'money' ? f.major(value, exponent) : value)
+  const cell = (m: Measure, value: number | null) =>
+    value && (m.unit === 'money' ? f.major(value, exponent) : m.unit === 'ratio' ? Number(value.toFixed(4)) : value)
   const heading = (word: string, m: Measure) => ({
     word: word + (units[m.unit] ?? ''),
     r: true,
@@ -154,7 +155,11 @@ export function fileOf(view: View, by: string[], measures: Measure[], rows: Row[
   return {
     name: [measures[0].name, ...by].join('-'),
     warnings,
-    head: [...by, ...measures.map(m => heading(m.title, m)), ...compared.map(m => heading(comparisonWord(view), m))],
+    head: [
+      ...by.map(fieldTitle),
+      ...measures.map(m => heading(m.title, m)),
+      ...compared.map(m => heading(comparisonWord(view), m)),
+    ],
     rows: rows.map(row => [
       ...by.map(field => row.labels[field]),
       ...measures.map(m => cell(m, row.values[m.name])),
@@ -272,7 +277,10 @@ function Chosen({ scope, split, choices }: Props & { choices: [word: string, fie
       of={[{ ready: !!data }]}
       strip={<Warnings of={warnings} />}
       about={[split.note]}
-      table={() => fileOf(view, by, measures, sorted(rows, columns, sort), warnings)}
+      table={() => ({
+        ...fileOf(view, by, measures, sorted(rows, columns, sort), warnings),
+        period: !measures[0].allTime && data!.period,
+      })}
     >
       <Asked of={loaded}>
         {rows.length ? (

@@ -94,7 +94,6 @@ const OPERATIONS: Record<string, string> = { '+': 'plus', '−': 'minus', '=': '
 function fileOf({ view }: Scope, lines: Lines, { figures, period, earlier, warnings }: NonNullable<Totals['data']>) {
   const { currency, exponent } = currencyOf(view)
   const major = (minor?: number | null) => (minor == null ? null : f.major(minor, exponent))
-  const dateOf = (t: number) => new Date(t + f.offset(t)).toISOString().slice(0, 10)
   const until = Math.min(period.to, Date.now())
   const amounts = ['Amount', ...(earlier ? [comparisonWord(view)] : [])].map(word => ({
     word: `${word} (${currency})`,
@@ -103,8 +102,8 @@ function fileOf({ view }: Scope, lines: Lines, { figures, period, earlier, warni
   }))
   const times = ['From', 'To', ...(earlier ? ['Compared from', 'Compared to'] : [])].map(word => ({ word, time: true }))
   return {
-    name: `sales-statement-${dateOf(period.from)}-to-${dateOf(until - 1)}`,
-    dated: true,
+    name: 'sales-statement',
+    period,
     warnings,
     head: ['Operation', 'Figure', ...amounts, ...times],
     rows: lines.map(([sign, name]) => [
