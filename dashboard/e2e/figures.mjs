@@ -100,7 +100,8 @@ async function download(page, button) {
   return parseCSV(readFileSync(await file.path(), 'utf8'))
 }
 
-const FIELDS = ['method', 'country', 'base_product', 'customer', 'customer_type', 'decline_reason']
+const FIELDS = { 'Payment method': 'method', Country: 'country', Product: 'base_product', Customer: 'customer',
+  'New or returning': 'customer_type', 'Decline reason': 'decline_reason' }
 
 export function figures(context) {
   test('figures with the same name are equal everywhere', async t => {
@@ -172,14 +173,16 @@ export function figures(context) {
 
     /** Checks each column of a saved table against the server's figure of that title. */
     async function checkFile([head, ...rows]) {
-      const by = head.filter(name => FIELDS.includes(name))
+      const by = head.flatMap(name => FIELDS[name] ?? [])
+      assert.doesNotMatch(head.join(), /_/, 'headings are words')
       for (const [i, heading] of head.entries()) {
         const figure = catalogue.find(one => one.title === heading.replace(' (EUR)', ''))
         if (!figure || !by.length) continue
         const { series } = await shop.get(`/v1/metrics/${figure.name}?source=facts&window=all&${RANGE}&by=${by}`)
         for (const row of rows) {
           const value = series.find(s => by.every((field, n) => s.labels[field] === row[n]))?.points[0].value ?? 0
-          assert.equal(Number(row[i]), value / (figure.unit === 'money' ? 100 : 1), `${heading} of ${row[0]}`)
+          const want = { money: value / 100, ratio: Number(Number(value).toFixed(4)) }[figure.unit] ?? Number(value)
+          assert.equal(Number(row[i]), want, `${heading} of ${row[0]}`)
         }
         if (['sum', 'count'].includes(figure.kind)) addUp('the file by ' + by, figure.title, rows, i)
       }
@@ -241,10 +244,10 @@ export function figures(context) {
     await t.test('unpaid orders are never €0.00, and an order shows its lines', async () => {
       const range = `from=${at(-3)}&to=${at(-2)}`
       await navigate(page, `/reports?${range}`)
-      await shows(page, 'the report', tile('Sales'), 'None known')
+      await shows(page, 'the report', tile('Sales'), 'None paid yet')
       await shows(page, 'its orders', text('.reports-unpaid'), '1 order awaiting payment€70.00')
       await navigate(page, `/overview?${range}`)
-      await shows(page, 'Overview', tile('Sales'), 'None known')
+      await shows(page, 'Overview', tile('Sales'), 'None paid yet')
       await navigate(page, '/orders/coat')
       await shows(page, 'the status', text('.head .pill'), 'Partly shipped')
       await shows(page, 'the items', text('[aria-labelledby=p-items]'), /Coat.*€20\.00 off.*Still to ship: 1 × Socks$/)

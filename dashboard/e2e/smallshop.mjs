@@ -1,7 +1,7 @@
 // Home in a shop with one order a day, from its first day on. It needs its own weir.
 import test from 'node:test'
 import assert from 'node:assert/strict'
-import { accessible, close, fits, openIn, profile, shows, text } from './browser.mjs'
+import { accessible, close, fits, openIn, profile, shows, text, tile } from './browser.mjs'
 import { ZONE, all, event } from './home.mjs'
 import { Shop } from './shop.mjs'
 
@@ -72,6 +72,31 @@ export function smallShop(at) {
     assert.deepEqual(await page.evaluate(`import('/pages/today/size.js').then(({ sizeOf }) => [sizeOf([9, 900, 8]),
       sizeOf([110], 'small'), sizeOf([70], 'large'), sizeOf([90], 'large'), sizeOf([130], 'small')].join())`),
     'small,small,small,large,large')
+    await close(page)
+  })
+
+  test('a shop with cash on delivery sees what is unpaid, and the dates of its old orders', async t => {
+    const shop = await Shop.empty({ WEIR_SHOP_TIME_ZONE: ZONE, WEIR_WATERMARK_IDLE: '1s' })
+    const tabs = await profile(at().browser, { width: 390, height: 844, hasTouch: true, isMobile: true })
+    t.after(() => Promise.all([tabs.close(), shop.close()]))
+    const shipped = (n, days) => event('shipment.dispatched', 'o-' + n, days * DAY - 60, { shipment_id: 's-' + n })
+    await shop.send([...sale(1, 140 * DAY, 'Lamp', 20), shipped(1, 140), sale(2, 100 * DAY, 'Sofa', 900)[0],
+      shipped(2, 100)])
+    const page = await openIn(tabs, shop.url)
+    await shows(page, 'the newest orders', all('.feed .pill'), 'Shipped, unpaid; Shipped')
+    await shows(page, 'the month', text(panel('month') + ' .today-sum'), 'None paid yet')
+
+    await page.goto(shop.url + '/overview?range=90d')
+    await shows(page, 'the funnel', all('.fun .st > :first-child'), 'Created; Shipped')
+    await shows(page, 'the range', text('.top option:checked'), /^\d+ \w+( \d{4})? – \d+ \w+ \d{4}$/)
+    await page.goto(shop.url + '/reports?range=90d')
+    await shows(page, 'the paid orders', tile('Paid orders'), '1')
+    assert.equal(await page.locator('.tile .add-to-board:visible').count(), 0)
+
+    await page.goto(shop.url + '/explore')
+    const link = new URL(await page.getAttribute('a:text-is("Orders by weekday and hour")', 'href'), shop.url)
+    const [from, to] = ['from', 'to'].map(name => Date.parse(link.searchParams.get(name)))
+    assert.equal(to - from, 28 * DAY * 1000)
     await close(page)
   })
 }

@@ -6,6 +6,7 @@ import * as f from '../format.js'
 import { h } from '../html.js'
 import { Asked, Pill, Skeleton, State } from '../parts.js'
 import { to } from '../router.js'
+import { shop } from '../shop.js'
 import { nameOf } from './names.js'
 import { RiskBadge, toned } from './risk.js'
 
@@ -80,8 +81,11 @@ export function useArrivals(keys?: string[]) {
   return (key: string) => (first.current?.includes(key) ? undefined : 'arrived')
 }
 
+const isShipped = (o: api.ListedOrder) => /dispatched|delivered/.test(o.state)
+
 /** Shows an order's risk while that calls for action, and otherwise its progress. */
-function FeedStatus({ of }: { of: api.ListedOrder }) {
+function FeedStatus({ of, isUnpaid }: { of: api.ListedOrder; isUnpaid: boolean }) {
+  if (isUnpaid && isShipped(of)) return <Pill of={['info', ORDER_STATUS[of.state][1] + ', unpaid']} />
   const isOver = ['dispatched', 'delivered', 'cancelled', 'deleted'].includes(of.state) || of.disputed
   if (of.risk_status === 'approved' || isOver || (of.refunded && !of.partly_refunded)) return <OrderStatus of={of} />
   return <RiskBadge of={of.risk_status} />
@@ -93,7 +97,7 @@ function timeOf({ created_at }: api.ListedOrder) {
   return f.newDay(at, Date.now()) || f.clock(at)
 }
 
-const FeedOrder = ({ of: o }: { of: api.ListedOrder }) => (
+const FeedOrder = ({ of: o, isUnpaid }: { of: api.ListedOrder; isUnpaid: boolean }) => (
   <a href={to('orders', o.id)}>
     <span class="row">
       <bdi class="feed-number ell">{o.number || o.id}</bdi>
@@ -105,7 +109,7 @@ const FeedOrder = ({ of: o }: { of: api.ListedOrder }) => (
     </span>
     <span class="row">
       <span class="sm muted">{timeOf(o) + (o.country ? ' · ' + nameOf('country', o.country) : '')}</span>
-      <FeedStatus of={o} />
+      <FeedStatus of={o} isUnpaid={isUnpaid} />
     </span>
   </a>
 )
@@ -117,6 +121,10 @@ const ROW = 48
 export function OrderFeed({ limit = 8, search = '', height }: { limit?: number; search?: string; height?: number }) {
   const room = height == null ? limit : Math.max(1, Math.min(limit, Math.floor(height / ROW)))
   const { answer, list, orders, hold } = useOrders(`/v1/orders?limit=${limit}${search && '&' + search}`, CALM)
+  // A status doesn't say whether a shipped order is paid, which matters with cash on delivery.
+  const mayOwe = !search && shop.value.payments && orders.some(isShipped)
+  const path = `/v1/orders?source=facts&metric=unpaid_orders&limit=${limit}`
+  const unpaid: api.OrderList | null = useLive(mayOwe ? path : null, { ...CALM, minor: true }).data
   const entrance = useArrivals(list?.orders.map(keyOf))
   const empty = list?.meta.partial ? (
     <Skeleton height={160} says="Indexing orders…" />
@@ -136,7 +144,7 @@ export function OrderFeed({ limit = 8, search = '', height }: { limit?: number; 
           >
             {orders.slice(0, room).map(o => (
               <li key={keyOf(o)} class={entrance(keyOf(o))}>
-                <FeedOrder of={o} />
+                <FeedOrder of={o} isUnpaid={!!unpaid?.orders.some(one => one.id === o.id)} />
               </li>
             ))}
           </ol>

@@ -65,4 +65,4 @@ export const isUnpaid = (answer?: api.Answer | null) =>
   !answer.series.length &&
   /^((total|net|gross|product)_sales|units_sold)$/.test(answer.metric)
 
-export const NONE_KNOWN = 'None known'
+export const NONE_PAID = 'None paid yet'

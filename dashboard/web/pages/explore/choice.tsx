@@ -1,16 +1,17 @@
 // The first page of Explore: some common questions, and the main figures by topic. A search finds the others.
-import { number } from '../../format.js'
+import { number, startOfDay } from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
 import { AsOf, State } from '../../parts.js'
-import { withFilters, withRange } from '../../range.js'
+import { facts, withFilters, withRange } from '../../range.js'
 import { go, route, set, to } from '../../router.js'
+import { ordersAt } from '../../store.js'
 import { filter } from '../../ui/metric/controls.js'
 import { Filters } from '../../ui/metric/filters.js'
-import { loadFigures, pageParams, useLoaded } from '../../ui/metric/load.js'
+import { iso, loadFigures, pageParams, useLoaded } from '../../ui/metric/load.js'
 import type { Catalogue } from '../../ui/metric/load.js'
 import { overlaps } from '../../ui/metric/period.js'
-import { NONE_KNOWN, SALES, isOffered, shown, titleOf } from '../../ui/figures.js'
+import { NONE_PAID, SALES, isOffered, shown, titleOf } from '../../ui/figures.js'
 import { NoOrders, hasOrders } from '../../ui/noorders.js'
 import { fieldsOf, filterWord, filtersIn, formatOf, pageView, shownFilters } from '../../ui/metric/view.js'
 import type { Metric } from '../../ui/metric/view.js'
@@ -57,7 +58,7 @@ function Total({ metric, catalogue }: { metric: Metric; catalogue: Catalogue }) 
     <>
       <span class="explore-total">
         {figure?.isUnpaid
-          ? NONE_KNOWN
+          ? NONE_PAID
           : figure && (isCount ? number(figure.count) : formatOf(metric, figure)(figure.value))}
         <AsOf of={[loaded]} />
       </span>
@@ -65,6 +66,14 @@ function Total({ metric, catalogue }: { metric: Metric; catalogue: Catalogue }) 
       {ignored && <span class="warn sm">Not filtered by {ignored}</span>}
     </>
   )
+}
+
+/** Adds the last four whole weeks to an address, or as many as the shop has, so that all weekdays count alike. */
+function withWeeks(address: string) {
+  const newest = Date.parse(facts.value?.last_order ?? '')
+  const days = [28, 21, 14, 7].find(n => newest && startOfDay(newest, -n) >= startOfDay(ordersAt().first))
+  if (!days) return withRange(address)
+  return withFilters(`${address}&from=${iso(startOfDay(newest, -days))}&to=${iso(startOfDay(newest))}`)
 }
 
 export function Choice({ catalogue, missing }: { catalogue: Catalogue; missing?: string }) {
@@ -130,7 +139,12 @@ export function Choice({ catalogue, missing }: { catalogue: Catalogue; missing?:
       )}
       <nav class="chips wrap explore-questions" aria-label="Common questions">
         {questions.map(([text, name, by, sort]) => (
-          <a class="chip on" href={withRange(`${to('explore', shown(name))}?by=${by}${sort ? '&sort=' + sort : ''}`)}>
+          <a
+            class="chip on"
+            href={(by.includes('weekday') ? withWeeks : withRange)(
+              `${to('explore', shown(name))}?by=${by}${sort ? '&sort=' + sort : ''}`,
+            )}
+          >
             {text}
           </a>
         ))}

@@ -5,7 +5,7 @@ import { Icon } from '../../icons.js'
 import { AsOf, Asked, Panel, Spark, sentenceOf } from '../../parts.js'
 import { prose } from '../../say.js'
 import { coverageNote, isAboutImport } from '../../shop.js'
-import { NONE_KNOWN } from '../../ui/figures.js'
+import { NONE_PAID } from '../../ui/figures.js'
 import { Versus } from '../../ui/metric/change.js'
 import { caveatsOf, eventsWord } from '../../ui/metric/words.js'
 import { loadChart, loadFigures, useLoaded } from '../../ui/metric/load.js'
@@ -51,7 +51,7 @@ export function Tile({ frame, view: asked, catalogue, note, href }: FigureProps 
     )
   const row = data && judge(view, data.figures[0])
   const format = row && formatOf(view.metric, row)
-  const text = !row ? '' : row.isUnpaid ? NONE_KNOWN : format!(row.value)
+  const text = !row ? '' : row.isUnpaid ? NONE_PAID : format!(row.value)
   const earlier = data?.earlier
   const when = earlier && (earlier.rough ? 'Estimated for ' : '') + f.period(earlier.from, earlier.to)
   // The page warns of imports.

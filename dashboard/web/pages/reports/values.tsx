@@ -8,7 +8,7 @@ import { h } from '../../html.js'
 import { ordersLink } from '../../links.js'
 import { hasRole } from '../../session.js'
 import { shop } from '../../shop.js'
-import { NONE_KNOWN } from '../../ui/figures.js'
+import { NONE_PAID } from '../../ui/figures.js'
 import type { Has } from '../../ui/has.js'
 import { Behind } from '../../ui/notes.js'
 import { PanelDialog } from '../../ui/metric/addtoboard.js'
@@ -119,7 +119,7 @@ export function Value({ view, of, value, isUnpaid, largest, span, slice }: Value
   const hasOrders = of.unit === 'ratio' ? value != null : !!value && of.name !== 'uncaptured_sales'
   return (
     <Behind href={hasOrders && ordersOf(view, of, span, slice)}>
-      {isUnpaid ? NONE_KNOWN : write(view, of, value, largest)}
+      {isUnpaid ? NONE_PAID : write(view, of, value, largest)}
     </Behind>
   )
 }

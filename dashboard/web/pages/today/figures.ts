@@ -10,7 +10,7 @@ import { type Need, isKnown, useHas } from '../../ui/has.js'
 import { nameOf } from '../../ui/names.js'
 import { catalogue, fresh, metricOf, ordersAt } from '../../store.js'
 import { shop } from '../../shop.js'
-import { NONE_KNOWN, SALES, isUnpaid, shown, titleOf } from '../../ui/figures.js'
+import { NONE_PAID, SALES, isUnpaid, shown, titleOf } from '../../ui/figures.js'
 
 export const MINUTE = 60e3
 export const HOUR = 60 * MINUTE
@@ -55,7 +55,7 @@ export function useMetric(metric: string | null, params: Record<string, unknown>
   const raw = points[0]?.quantiles?.['0.5'] ?? points[0]?.value
   const zero = answer && isAdditive(metric!) && !isUnpaid(answer) ? 0 : null
   const value = raw == null ? zero : Number(raw)
-  const text = isUnpaid(answer) ? NONE_KNOWN : writer(answer)(value)
+  const text = isUnpaid(answer) ? NONE_PAID : writer(answer)(value)
   return { asked, answer, points, value, text, normal: points[0]?.normal }
 }
 

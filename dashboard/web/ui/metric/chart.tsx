@@ -21,7 +21,7 @@ import { overlaps, periodOf } from './period.js'
 import type { Period } from './period.js'
 import { timeFileOf } from './timefile.js'
 import { judge } from './ranking.js'
-import { NONE_KNOWN, titleOf } from '../figures.js'
+import { NONE_PAID, titleOf } from '../figures.js'
 import { QUANTILES, comparisonWord, formatOf, isAverage, whereParam } from './view.js'
 import type { View } from './view.js'
 import { caveatsOf, eventsWord, remarksOf, spanWord } from './words.js'
@@ -84,7 +84,7 @@ function Total({ view, chart, ordersOf }: TotalProps) {
     <>
       <b>
         <Behind href={row.count > 0 && ordersOf(chart.period, view.where)}>
-          {row.isUnpaid ? NONE_KNOWN : format(row.value)}
+          {row.isUnpaid ? NONE_PAID : format(row.value)}
         </Behind>
       </b>
       {view.metric.kind === 'quantiles' && <span>{QUANTILES[view.quantile as keyof typeof QUANTILES]}</span>}

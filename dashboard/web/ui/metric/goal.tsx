@@ -7,7 +7,7 @@ import { h } from '../../html.js'
 import { signature, tell } from '../../notice.js'
 import { AsOf, Dialog } from '../../parts.js'
 import { shop } from '../../shop.js'
-import { titleOf } from '../figures.js'
+import { NONE_PAID, titleOf } from '../figures.js'
 import { Form, reasonOf } from '../form.js'
 import { loadFigures, onlyCurrency, useLoaded, watermarkOf } from './load.js'
 import { periodOf } from './period.js'
@@ -58,6 +58,7 @@ function Month({ goal, view, catalogue, from }: ProgressProps & { from: number }
       </p>
     )
   const figure = loaded.data?.figures[0]
+  if (figure?.isUnpaid) return <p class="metric-goal">{NONE_PAID}</p>
   if (!loaded.data || figure?.value == null)
     return (
       <p class="metric-goal muted">
