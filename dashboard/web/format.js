@@ -90,7 +90,7 @@ export const browserZone = new Intl.DateTimeFormat().resolvedOptions().timeZone
 /** Returns the IANA name of the zone that times are shown in. */
 export const zone = () => isLocal() ? browserZone : shopZone()
 /** Names the zone. An abbreviation such as CET would be wrong for half of the year. */
-export const zoneWord = () => zone().replaceAll('_', ' ')
+export const zoneWord = (name = zone()) => name.replaceAll('_', ' ')
   .replace('Etc/GMT+', 'UTC−').replace('Etc/GMT-', 'UTC+') // these zones' names have the opposite sign
 const dates = new Map()
 function date(t, options, language = locale) {

@@ -26,7 +26,7 @@ func boardNotice(e *cloudEvent[digest.Board], o origin) notice {
 		"compare": {b.Compare}}
 	n := notice{Title: b.Title + ": " + b.When, LinkText: "Open the board",
 		Link: pageAt(o.publicURL, "/overview/"+url.PathEscape(b.ID)+"?"+period.Encode()),
-		Foot: "Times are in " + b.TimeZone + ". To change or stop this email, open the board and choose Share."}
+		Foot: "Times are in " + zoneText(b.TimeZone) + ". To change or stop this email, open the board and choose Share."}
 	for _, s := range b.Sections {
 		n.add(part{Heading: s.Title})
 		for line := range strings.Lines(s.Text) {

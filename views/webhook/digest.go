@@ -52,8 +52,8 @@ func (r Receiver) wantsDigest(eventType string, written time.Time) bool {
 // digestNotice returns the notice for a digest. It links to the sales report of the same period.
 func digestNotice(e *cloudEvent[digest.Digest], o origin) notice {
 	d := e.Data
-	n := notice{Title: d.From.Format("Monday, 2 January 2006"), Foot: e.Subject + " digest; times in " + d.TimeZone,
-		LinkText: "Open the sales report"}
+	n := notice{Title: d.From.Format("Monday, 2 January 2006"), LinkText: "Open the sales report",
+		Foot: e.Subject + " digest; times in " + zoneText(d.TimeZone)}
 	if e.Subject == digest.Weekly {
 		n.Title = d.From.Format("Week of 2 January 2006")
 	}

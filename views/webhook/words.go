@@ -60,6 +60,11 @@ func (p *poster) origin() origin {
 	return o
 }
 
+// zoneText names a time zone as the dashboard does. The Etc/GMT zones have the opposite sign in their names.
+func zoneText(name string) string {
+	return strings.NewReplacer("_", " ", "Etc/GMT+", "UTC−", "Etc/GMT-", "UTC+").Replace(name)
+}
+
 // timeText formats a time in the shop's zone, or returns "" if it is zero.
 func (o origin) timeText(t time.Time) string {
 	if t.IsZero() {

@@ -2,6 +2,7 @@
 import { useState } from 'preact/hooks'
 import type * as api from 'weir/api'
 import { ask, useLive } from '../../api.js'
+import { zoneWord } from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { tell } from '../../notice.js'
 import { Asked, Dialog, State } from '../../parts.js'
@@ -78,7 +79,7 @@ function Schedule({ board, onClose, list }: Props & { list: api.BoardReceiverLis
         )}
       </fieldset>
       <fieldset>
-        <legend>At 07:00, {shop.value.time_zone.replaceAll('_', ' ')}</legend>
+        <legend>At 07:00, {zoneWord(shop.value.time_zone)}</legend>
         {(Object.keys(PERIODS) as api.BoardMail['every'][]).map(name => (
           <label class="radio" key={name}>
             <input type="radio" name="every" checked={name === every} onChange={() => setEvery(name)} />
