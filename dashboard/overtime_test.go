@@ -86,9 +86,10 @@ func TestBrowserWalksChartsByKeys(t *testing.T) {
 	p.press("Tab") // what is focused by a key is what is told
 	p.eval(`document.querySelector('` + revenue + `').focus()`)
 	p.press("ArrowLeft")
-	p.until("the open window", `/^Mar 11, 2025 12:00–13:00, So far €\S+, Mar 4, 2025 12:00–13:00 €/.test(`+said+`)`, "true")
+	p.until("the open window", `/^Mar 11, 2025 12:00–13:00, So far €\S+$/.test(`+said+`)`, "true")
 	p.press("ArrowLeft")
-	p.until("the one before", `/^Mar 11, 2025 11:00–12:00, Actual €/.test(`+said+`)`, "true")
+	p.until("the one before", `/^Mar 11, 2025 11:00–12:00, Actual €\S+, Mar 4, 2025 11:00–12:00 €/.test(`+said+`)`,
+		"true")
 	p.eval(`window.held = []`)
 	p.press("Enter")
 	p.until("the zoom", address("from")+` + `+address("to"), "2025-03-11T11:00:00Z2025-03-11T12:00:00Z")
