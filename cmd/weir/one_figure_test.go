@@ -138,8 +138,8 @@ func (r *running) sellOneOfEverything() (to time.Time) {
 	return to
 }
 
-// figureWays asks for one figure over the day before to. Each way returns money in minor units, 0 for no value, and NaN if
-// it has no answer yet.
+// figureWays asks for one figure over the day before to. Each way returns money in minor units, 0 for no value, and
+// NaN if it has no answer yet.
 type figureWays struct {
 	*running
 	api.FigureInfo

@@ -20,7 +20,7 @@ export function withPlainWarnings(body: Partial<api.Answer> | null) {
       const note = body.notes?.[i]
       if (text === body.meta!.warning) return []
       if (!note) return text
-      // The same orders can matter for a day and not for its month, so a space tells the two texts apart.
+      // The same orders can matter for a day and not for its month, so a space makes the two texts differ.
       const plain = note.text + (note.minor ? ' ' : '')
       known.delete(plain)
       if (known.set(plain, note).size > MAX_KNOWN) known.delete(known.keys().next().value)

@@ -36,8 +36,8 @@ func NewDecisions(c *core.Server, cases *Cases, enforcers *triage.Enforcers) *De
 	tables.Alerts.Observe(f.Labels.Observe)
 	decisions := &triage.Routes{Server: c.Routes, Alerts: tables.Alerts, Queue: cases.Queue, Triage: f.Triage,
 		Commands: &commands{cfg.Kafka, c.Kafka, topic, commandsWithin}, Enforcers: enforcers, Lists: c.Lists}
-	f.Feature = core.Join("decisions",
-		[]route.Feature{decisions.Feature(), stored.Feature(), (&labels.Routes{Server: c.Routes, Labels: f.Labels}).Feature()},
+	outcomes := &labels.Routes{Server: c.Routes, Labels: f.Labels}
+	f.Feature = core.Join("decisions", []route.Feature{decisions.Feature(), stored.Feature(), outcomes.Feature()},
 		route.Task{Name: "lists", Run: fillLists},
 		route.Task{Name: "labels", Run: func(ctx context.Context) error { return f.Labels.Run(ctx, tables.Alerts) }})
 	return f

@@ -22,7 +22,8 @@ import (
 	"weir/views/route"
 )
 
-// NewLedger returns the feature that accounts for what rules save and cost, and its service, which is nil without rules.
+// NewLedger returns the feature that accounts for what rules save and cost, and its service. Without rules, the
+// service is nil.
 func NewLedger(c *core.Server, records *assessments.Service) (route.Feature, *ledger.Service) {
 	cfg, tables, routes := c.Config, c.Tables, &ledger.Routes{Server: c.Routes}
 	if c.Book == nil {
@@ -41,7 +42,8 @@ func NewLedger(c *core.Server, records *assessments.Service) (route.Feature, *le
 		route.Task{Name: "rule shares", Run: watcher.Run}), routes.Ledger
 }
 
-// NewRules returns the feature that edits, tries and learns rules, and says what they can't see. The results may be nil.
+// NewRules returns the feature that edits, tries and learns rules, and says what they can't see. The ledger in
+// results may be nil.
 func NewRules(c *core.Server, cases *queue.Routes, results *ledger.Service) route.Feature {
 	seen := newCoverage(c)
 	book := &authoring.Routes{Server: c.Routes, RuleBook: c.RuleBook(), Queue: cases, Ledger: results}

@@ -15,6 +15,7 @@ type Digests = publish.Config
 func RunDigests(ctx context.Context, deps Deps, cfg Digests) error {
 	s := deps.questions(deps.Server())
 	boards := cmp.Or(deps.boards, &panels.Routes{}) // without routes, there are no schedules
-	return publish.Run(ctx, cfg, &publish.Sources{Catalogue: s.Catalogue, Progress: s.Metrics.Progress, Facts: s.OpenReader,
-		Incidents: deps.Incidents.List, Ledger: deps.Ledger, Cases: deps.Cases, Schedules: boards.Schedules})
+	return publish.Run(ctx, cfg, &publish.Sources{Catalogue: s.Catalogue, Progress: s.Metrics.Progress,
+		Facts: s.OpenReader, Incidents: deps.Incidents.List, Ledger: deps.Ledger, Cases: deps.Cases,
+		Schedules: boards.Schedules})
 }

@@ -34,7 +34,7 @@ type state struct {
 	Inherited bool `json:"inherited,omitempty"`
 	// Since is when the present shop began to sell.
 	Since time.Time `json:"since,omitzero"`
-	// Steady tells the present shop from those of earlier versions.
+	// Steady is false for the shops of earlier versions.
 	Steady bool `json:"steady,omitempty"`
 	// Imports means that the older weeks come as an import. DaysLeft is how many of their days weir doesn't have yet.
 	Imports  bool  `json:"imports,omitempty"`

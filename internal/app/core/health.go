@@ -72,7 +72,7 @@ func (c *Server) checkFitness() (fatal, partial error) {
 	return fatal, partial
 }
 
-// receivers are the names of who is told of alerts.
+// receivers returns the names of the configured receivers of alerts.
 func receivers(cfg *configs.Config) []string {
 	var names []string
 	for _, r := range cfg.Webhooks {

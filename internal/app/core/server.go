@@ -164,11 +164,11 @@ func Background(name string, run func(context.Context) error) route.Feature {
 // ProduceWithin limits how long a request waits for Kafka to acknowledge its records.
 const ProduceWithin = 5 * time.Second
 
-// Producing are the options of a client that writes commands: murmur2 of the key as every group has it, and acknowledged by all
-// replicas, once.
+// Producing returns the options of a client that writes events or commands. It partitions by murmur2 of the key, as
+// every group expects, and waits for all replicas.
 func Producing() []kgo.Opt {
-	return []kgo.Opt{kgo.RecordPartitioner(kgo.StickyKeyPartitioner(nil)), kgo.RequiredAcks(kgo.AllISRAcks()), kgo.ProducerLinger(0),
-		kgo.RecordDeliveryTimeout(ProduceWithin), kgo.MaxBufferedRecords(10_000)}
+	return []kgo.Opt{kgo.RecordPartitioner(kgo.StickyKeyPartitioner(nil)), kgo.RequiredAcks(kgo.AllISRAcks()),
+		kgo.ProducerLinger(0), kgo.RecordDeliveryTimeout(ProduceWithin), kgo.MaxBufferedRecords(10_000)}
 }
 
 // reachedAt is the path under which browsers reach the server, without a slash at its end, and the origins of pages

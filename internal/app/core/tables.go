@@ -56,8 +56,8 @@ func openTables(cfg *configs.Config, deps Deps, adm *kadm.Client, copies *engine
 		found, err := adm.ListTopics(kadm.WithAuthorizedOps(ctx), table) // goes past the client's cache
 		return len(found[table].Partitions), err
 	}
-	return views.Open(views.Deps{Brokers: cfg.Kafka.Brokers, Names: cfg.Names(), Logger: deps.Logger, Copies: copies, Aliases: cfg.Aliases.On,
-		Tracer: deps.Tracer, Kafka: cfg.Kafka, FactsDir: filepath.Join(cfg.ViewsDir(), "facts"),
+	return views.Open(views.Deps{Brokers: cfg.Kafka.Brokers, Names: cfg.Names(), Logger: deps.Logger, Copies: copies,
+		Aliases: cfg.Aliases.On, Tracer: deps.Tracer, Kafka: cfg.Kafka, FactsDir: filepath.Join(cfg.ViewsDir(), "facts"),
 		ClickHouse: cfg.ClickHouse, Count: count, Entity: views.ReadEntities(deps.Rules),
 		Options: func(ctx context.Context, table string, partitions int) ([]goka.ViewOption, func()) {
 			vc := engine.ViewConfig{Kafka: cfg.Kafka, DataDir: cfg.ViewsDir(), Logger: deps.Logger, Registry: deps.Registry,

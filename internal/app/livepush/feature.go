@@ -17,7 +17,8 @@ import (
 )
 
 // NewFeature returns the feature that pushes changes to clients.
-func NewFeature(c *core.Server, shown *orders.Routes, cases *fraud.Cases, answers assessments.Assessments) route.Feature {
+func NewFeature(c *core.Server, shown *orders.Routes, cases *fraud.Cases,
+	answers assessments.Assessments) route.Feature {
 	serve, tables := &c.Config.Serve, c.Tables
 	rows := Rows{Masks: c.Masks,
 		Orders:      func() *orders.Routes { return shown },

@@ -17,7 +17,7 @@ type Feature struct {
 	route.Feature
 	// List returns the connections.
 	List func() []ProviderConnection
-	// Problems returns those that are incidents. It is nil without stored settings.
+	// Problems returns the connections' problems, which become incidents. It is nil without stored settings.
 	Problems func() ([]incidents.Problem, bool)
 }
 
