@@ -322,6 +322,18 @@ func TestStatusTellsGroupsAndTables(t *testing.T) {
 	}
 }
 
+// importedUpTo is the table of a shop that has only imported orders.
+type importedUpTo struct {
+	*querytest.Table
+	end time.Time
+}
+
+func (i importedUpTo) Progress() query.Progress {
+	p := i.Table.Progress()
+	p.Imports = &table.Imports{ImportedToMs: i.end.UnixMilli()}
+	return p
+}
+
 func TestOverviewFollowsTheData(t *testing.T) {
 	type body struct {
 		Metrics  []api.MetricInfo
@@ -359,6 +371,15 @@ func TestOverviewFollowsTheData(t *testing.T) {
 	})
 	if slow.Range != "30d" || slow.Window != "1d" || slow.Currency != "BRL" {
 		t.Errorf("a slow shop: %+v", slow)
+	}
+	imported := look(func(s *shop) { // the watermark is still at a busy day, long before the import's end
+		add(s, noon.AddDate(0, 0, -20), "EUR", 100)
+		s.Watermark(noon.AddDate(0, 0, -20).Add(time.Minute))
+		s.deps.Metrics = importedUpTo{s.Table, noon}
+		s.Handler = api.New(s.deps)
+	})
+	if imported.Range != "30d" {
+		t.Errorf("a shop just after an import: %+v", imported)
 	}
 	for first, want := range map[time.Duration]string{10 * time.Minute: "11:50", 50 * time.Hour: "10:00"} { // minutes are kept for 48 hours
 		o := look(func(s *shop) {

@@ -5,6 +5,7 @@ import { parts, times, useHatch, useSize, windowWord } from '../chart.js'
 import { clock, stamp } from '../format.js'
 import { Fragment, h } from '../html.js'
 import { durationAxis, markLabels, nice } from '../model.js'
+import { reached } from '../range.js'
 import { fresh } from '../store.js'
 
 /** A point to draw: one of a metric, or one computed from those. */
@@ -120,7 +121,8 @@ export function BandChart(props: BandProps) {
   // The slot at which a selection began. It ends at the current one.
   const [anchor, setAnchor] = useState<number | null>(null)
   const { points, onPick } = props
-  const now = Date.parse((fresh.peek() as { meta?: { watermark: string } }).meta?.watermark ?? '') || Date.now()
+  const { meta } = fresh.peek() as { meta?: { watermark: string } }
+  const now = reached(Date.parse(meta?.watermark ?? '')) || Date.now()
   const first = ms(props.from ?? points[0]?.start ?? 0)
   const end = ms(props.to ?? points.at(-1)?.end ?? 0)
   const slots = points.length ? slotsOf(points, first, end, now, props.additive) : []

@@ -316,7 +316,7 @@ func (s *Routes) Overview(progress query.Progress) (Overview, error) {
 	if out.Since, err = s.firstOrders(); err != nil {
 		return out, err
 	}
-	if err := s.chooseRange(&out, progress.Watermark); err != nil {
+	if err := s.chooseRange(&out, progress); err != nil {
 		return out, err
 	}
 	o.last, o.at = out, s.Now()
@@ -324,13 +324,17 @@ func (s *Routes) Overview(progress query.Progress) (Overview, error) {
 }
 
 // chooseRange takes the shortest usual range with enough orders, else the shortest with the most.
-func (s *Routes) chooseRange(out *Overview, watermark event.UnixMilli) error {
+func (s *Routes) chooseRange(out *Overview, progress query.Progress) error {
 	var most int64
 	for _, r := range usualRanges {
-		if watermark == 0 {
+		if progress.Watermark == 0 {
 			return nil
 		}
-		counts, err := s.ordersBy("", "now-"+strconv.Itoa(int(r.length/time.Second))+"s")
+		from := "now-" + strconv.Itoa(int(r.length/time.Second)) + "s"
+		if end := figures.Now(progress); end != progress.Watermark { // pages already count back from the import's end
+			from = end.Time().Add(-r.length).UTC().Truncate(min(r.length, 24*time.Hour)).Format(time.RFC3339)
+		}
+		counts, err := s.ordersBy("", from)
 		if _, unkept := query.IsParam(err); unkept {
 			continue
 		} else if err != nil {
