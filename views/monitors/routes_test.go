@@ -37,6 +37,7 @@ func TestTheListShowsWhichMonitorsKeepFailing(t *testing.T) {
 	s := Routes{Server: new(route.Server), MonitorBook: checks, Incidents: checks,
 		NotifiesIncidents: func() bool { return false }}
 	s.Catalogue = querytest.Catalogue()
+	s.Feature() // finds the problems in Incidents, as for a program that sets only that
 	for _, m := range s.allMonitors().Body.Monitors {
 		if want := map[string]string{"failing": "too slow"}[m.ID]; m.Problem != want {
 			t.Errorf("%s: got %q, want %q", m.ID, m.Problem, want)
