@@ -49,7 +49,9 @@ export function live(at) {
     await shows(page, 'the address', `location.pathname + location.search`, path)
     await page.goto(shop.url + '/?range=6h&currency=USD')
     await drawn(page)
-    await shows(page, 'the range', `document.body.textContent.includes('Last 6 h')`, true)
+    // This shop's orders are old, so the menu shows the range by its times.
+    await shows(page, 'the range', `(menu => menu.value + ': ' + menu.selectedOptions[0].textContent)(
+      document.querySelector('select[aria-label="Time range"]'))`, /^6h: .*\d\d:\d\d.*–.*\d\d:\d\d/)
     await shows(page, 'the currency', tile('Sales'), /^US\$/)
     await page.reload()
     await shows(page, 'the currency after a reload', tile('Sales'), /^US\$/)
