@@ -92,6 +92,7 @@ func TestABoardIsMailedWithItsFiguresToTheChosenReceiver(t *testing.T) {
 	expect(403, viewer, "POST", "boards/trade/send", daily)
 	expect(404, analyst, "POST", "boards/other/send", daily)
 	expect(422, analyst, "POST", "boards/trade/send", `{"every":"daily","receivers":["pager"]}`)
+	expect(422, analyst, "POST", "boards/trade/send", `{"every":"daily","receivers":[{}]}`)
 	expect(422, analyst, "PUT", "boards/trade/schedule", `{"every":"daily","receivers":["ben@shop.example"]}`)
 	expect(200, analyst, "PUT", "boards/trade/schedule", daily)
 	if got := expect(200, analyst, "PUT", "boards/trade", board); !strings.Contains(got, daily) {

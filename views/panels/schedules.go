@@ -31,7 +31,7 @@ type Mailer interface {
 // boardMail says which period a board is mailed for, and to whom.
 type boardMail struct {
 	Every     string   `json:"every" enum:"daily,weekly,monthly" example:"weekly" doc:"the period to cover"`
-	Receivers []string `json:"receivers" minItems:"1" maxItems:"8" uniqueItems:"true" doc:"see /v1/board-receivers"`
+	Receivers []string `json:"receivers" minItems:"1" maxItems:"8" doc:"see /v1/board-receivers"`
 }
 
 // schedule is stored apart from its board, so that replacing the board keeps it.
@@ -101,6 +101,10 @@ func (s *Routes) checkMail(b board, m boardMail) error {
 	if len(m.Receivers) == 0 || slices.ContainsFunc(m.Receivers, func(name string) bool { return known[name] == nil }) {
 		return route.WrongField("body.receivers",
 			"choose receivers that take boards; an admin sets them up under Settings → Notifications", nil)
+	}
+	// huma's own check, uniqueItems, panics if the list has an object.
+	if len(slices.Compact(slices.Sorted(slices.Values(m.Receivers)))) < len(m.Receivers) {
+		return route.WrongField("body.receivers", "name each receiver only once", nil)
 	}
 	return nil
 }
