@@ -23,7 +23,7 @@ export function serve(canned, state) {
   /** Returns the body and status of a GET, or nothing if it never responds. */
   function respond(url) {
     const path = url.pathname + url.search, first = CATALOGUES.includes(url.pathname)
-    const known = recorded.get(keyOf(url)) ?? near(canned.rest, url.pathname, told, path)
+    const known = recorded.get(keyOf(url)) ?? named(canned.rest, url) ?? near(canned.rest, url.pathname, told, path)
     if (!known) return [{ ...PROBLEM, title: 'Not Found', status: 404, detail: 'the storybook has no recorded response for ' + path }, 404]
     if (state.rest && !first) return state.rest === 'error' && [PROBLEM, 500]
     return [].concat(state.body(fresh(known, meta()), url.pathname))
@@ -89,6 +89,18 @@ export function serve(canned, state) {
 
 /** Identifies a request however its parameters are escaped. */
 const keyOf = url => url.pathname + '?' + url.searchParams
+
+/**
+ * Answers a request for names from all recorded ones, if they have every name. Pages batch these requests by time, so
+ * the batches differ from run to run.
+ */
+function named(rest, url) {
+  if (url.pathname !== '/v1/names') return undefined
+  const all = new Map(Object.entries(rest).filter(([path]) => path.startsWith('/v1/names?')).flatMap(([path, body]) =>
+    new URL(path, location.href).searchParams.getAll('entity').map((entity, i) => [entity, body.names[i]])))
+  const names = url.searchParams.getAll('entity').map(entity => all.get(entity))
+  return names.includes(undefined) ? undefined : { names }
+}
 
 /** What was recorded for the same path with other parameters; that it was not this one is remembered. */
 function near(of, path, told, asked) {
