@@ -56,10 +56,10 @@ func (b *factsBatch) add(r *kgo.Record, isArchived bool) {
 	}
 }
 
-// collect adds a record to the batch or, if it is a note, to the checkpoint.
-func (f *factsFeed) collect(r *kgo.Record) {
-	if r.Attrs.IsControl() || len(r.Key) == 0 {
-		return
+// Add puts a record into the batch or, if it is a note, into the checkpoint.
+func (f *factsFeed) Add(r *kgo.Record) (isFull bool) {
+	if len(r.Key) == 0 {
+		return false
 	}
 	if r.Key[0] != 0 {
 		// An erased row is stored even if it is replaced, because that is what schedules a purge.
@@ -71,6 +71,7 @@ func (f *factsFeed) collect(r *kgo.Record) {
 		f.batch.needsArchive = f.batch.needsArchive || n.TableSince > f.at.TableSince
 		f.at.KeptSince, f.at.TableSince = max(f.at.KeptSince, n.KeptSince), max(f.at.TableSince, n.TableSince)
 	}
+	return f.batch.isFull()
 }
 
 func isErased(row []byte) bool { return bytes.Contains(row, []byte(rows.StandPrefix)) }

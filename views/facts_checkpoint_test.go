@@ -1,35 +1,9 @@
 package views
 
 import (
-	"errors"
 	"testing"
 	"time"
-
-	"weir/views/sink"
 )
-
-func TestFactsAreRebuiltOnlyIfTheyCannotCatchUp(t *testing.T) {
-	const day = 24 * time.Hour
-	stopped := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
-	for _, c := range []struct {
-		name, id   string
-		start, end int64
-		down       time.Duration
-		rebuilds   bool
-	}{
-		{"a weekend without compaction", "a", 0, 200, 3 * day, false},
-		{"compacted, with tombstones kept", "a", 150, 200, time.Hour, false},
-		{"compacted after tombstones expired", "a", 150, 200, day, true},
-		{"a new topic", "b", 0, 200, 0, true},
-		{"a shorter log", "a", 0, 50, 0, true},
-	} {
-		at := factsCheckpoint{Positions: []*factsPosition{{sink.Partition{TopicID: "a"}, 100, stopped}}}
-		is := sink.Partition{TopicID: c.id, Start: c.start, End: c.end, Tombstones: day}
-		if _, err := at.match([]sink.Partition{is}, stopped.Add(c.down)); errors.Is(err, errFactsOutdated) != c.rebuilds {
-			t.Errorf("%s: %v", c.name, err)
-		}
-	}
-}
 
 func TestLaterErasuresDoNotPostponeAPurgeOfFacts(t *testing.T) {
 	var at factsCheckpoint

@@ -10,12 +10,11 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/internal/figures/facts/store"
 	"weir/internal/figures/facts/stored"
-	"weir/internal/support/spans"
+	"weir/internal/support/changelog"
 	"weir/internal/support/tasks"
 	"weir/topology"
 	"weir/topology/client"
@@ -39,7 +38,7 @@ const (
 // errFactsKafka marks the errors that the feed retries itself, while the store goes on answering.
 var errFactsKafka = errors.New("reading from Kafka")
 
-// factsFeed is the state of the goroutine that feeds the store.
+// factsFeed is the state of the goroutine that feeds the store. It is a changelog.Destination.
 type factsFeed struct {
 	*Facts
 	store   *store.Store
@@ -47,7 +46,8 @@ type factsFeed struct {
 	purger  factsPurger
 
 	admin              *kadm.Client
-	consumer           *kgo.Client
+	reader             *changelog.Follower
+	hasNewPartitions   bool // at the last check
 	skipsChangelog     bool // the view supplies its records; see takeFollowed
 	at                 factsCheckpoint
 	batch              factsBatch
@@ -78,6 +78,8 @@ func (f *factsFeed) run(ctx context.Context) error {
 				f.warnedAt = time.Now()
 				f.log.Warn("cannot update the store of facts; retrying", "error", client.Diagnose(f.orders.deps.Kafka, err))
 			}
+		case errors.Is(err, changelog.ErrChanged):
+			pause = 25 * time.Millisecond
 		case !errors.Is(err, errMissing): // the orders view reports that
 			return err
 		}
@@ -87,7 +89,7 @@ func (f *factsFeed) run(ctx context.Context) error {
 
 // follow continues from the stored checkpoint until ctx ends or something fails.
 func (f *factsFeed) follow(ctx context.Context) error {
-	f.at, f.replaced, f.checkedAt = factsCheckpoint{}, nil, time.Time{}
+	f.at, f.replaced, f.skipsChangelog = factsCheckpoint{}, nil, false
 	f.batch = factsBatch{needsArchive: f.lacksArchive.Load()}
 	saved, err := f.store.Checkpoint()
 	if err != nil {
@@ -96,12 +98,16 @@ func (f *factsFeed) follow(ctx context.Context) error {
 	if saved != nil && json.Unmarshal(saved, &f.at) != nil {
 		return fmt.Errorf("%w: its checkpoint is unreadable", errFactsOutdated)
 	}
-	cl, err := f.orders.deps.Kafka.Client()
+	kafka := f.orders.deps.Kafka
+	cl, err := kafka.Client()
 	if err != nil {
 		return err
 	}
 	defer cl.Close()
-	defer f.closeConsumer()
+	f.reader = changelog.New(changelog.Config{Kafka: kafka, Gaps: changelog.FindGaps, Fetch: []kgo.Opt{
+		kgo.FetchMaxWait(kafka.FetchWait()), kgo.FetchMaxBytes(factsFetchBytes),
+		kgo.FetchMaxPartitionBytes(factsFetchBytes / 4)}}, f, f.at.Positions)
+	defer f.reader.Disconnect()
 	for f.admin = kadm.NewClient(cl); ctx.Err() == nil; f.awaitHistory(ctx) {
 		if err := f.round(ctx); err != nil {
 			return err
@@ -114,7 +120,7 @@ func (f *factsFeed) follow(ctx context.Context) error {
 // finish stores what arrived during the last rest. Otherwise the next start would have to, and after a weekend it might
 // find those records compacted, and rebuild the store.
 func (f *factsFeed) finish(ctx context.Context) error {
-	if !f.isComplete || f.consumer == nil {
+	if !f.isComplete || !f.reader.IsConnected() {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), factsPollWait)
@@ -153,17 +159,18 @@ func (f *factsFeed) round(ctx context.Context) error {
 	}
 	f.isAsked.Store(false)
 	purgeID, isPurgeDue := f.duePurge()
-	isCheckDue := f.consumer == nil || f.tableRuns != f.orders.runs.Load() || time.Since(f.checkedAt) > factsCheckEvery
+	isCheckDue := !f.reader.IsConnected() || f.tableRuns != f.orders.runs.Load() ||
+		time.Since(f.checkedAt) > factsCheckEvery
 	if isPurgeDue || isCheckDue {
 		if err := f.check(ctx); err != nil {
 			return err
 		}
 	}
-	if f.noteVisible(); f.replaced == nil && f.at.lag() > lookAheadLag {
+	if f.noteVisible(); f.replaced == nil && f.reader.Lag() > lookAheadLag {
 		f.replaced, f.hasGaps = f.findReplaced(ctx), true
 	}
 	err := f.catchUp(ctx)
-	if err == nil && isPurgeDue && f.at.lag() == 0 {
+	if err == nil && isPurgeDue && f.reader.Lag() == 0 {
 		f.startPurge(purgeID)
 	}
 	return err
@@ -172,7 +179,7 @@ func (f *factsFeed) round(ctx context.Context) error {
 // noteVisible makes the round include everything that the orders table shows.
 func (f *factsFeed) noteVisible() {
 	for partition, offset := range f.orders.Visible() {
-		if p := f.at.position(f.orders.table, int32(partition)); p != nil && offset > p.End {
+		if p := changelog.Find(f.at.Positions, f.orders.table, int32(partition)); p != nil && offset > p.End {
 			p.End, f.movedAt = offset, time.Now()
 		}
 	}
@@ -191,17 +198,34 @@ func (f *factsFeed) catchUp(ctx context.Context) error {
 			return err
 		}
 	}
-	return f.commit(ctx, f.at.lag() == 0)
+	return f.commit(ctx, f.reader.Lag() == 0)
 }
 
 // check compares the checkpoint with the topics as they are now, and finds their ends.
 func (f *factsFeed) check(ctx context.Context) error {
+	f.hasNewPartitions = false
+	if err := f.reader.Check(ctx); err != nil {
+		return err
+	}
+	f.at.Positions = f.reader.Positions
+	if changelog.Find(f.at.Positions, f.orders.table, 0) == nil {
+		return errMissing
+	}
+	f.isComplete = f.isComplete && (!f.hasNewPartitions || f.reader.Lag() < batchOrders)
+	if !f.reader.IsConnected() && len(f.batch.rows) == 0 {
+		f.publish()
+	}
+	return nil
+}
+
+// Partitions returns the partitions of the orders table and of the archive.
+func (f *factsFeed) Partitions(ctx context.Context) ([]sink.Partition, error) {
 	ctx, cancel := context.WithTimeout(kadm.WithAuthorizedOps(ctx), factsAdminWait) // goes past the client's cache
 	defer cancel()
 	now, runs := time.Now().Round(0), f.orders.runs.Load() // the monotonic clock stops during sleep
-	changelog, err := sink.Partitions(ctx, f.admin, []string{f.orders.table})
+	table, err := sink.Partitions(ctx, f.admin, []string{f.orders.table})
 	if err != nil {
-		return fmt.Errorf("%w: %w", errFactsKafka, err)
+		return nil, fmt.Errorf("%w: %w", errFactsKafka, err)
 	}
 	var archive []sink.Partition
 	if now.Sub(f.deniedAt) > factsCheckEvery {
@@ -210,28 +234,24 @@ func (f *factsFeed) check(ctx context.Context) error {
 	if client.IsDenied(err) {
 		f.noteDenied()
 	} else if err != nil {
-		return fmt.Errorf("%w: %w", errFactsKafka, err)
-	}
-	read := f.at.read()
-	changed, err := f.at.match(slices.Concat(changelog, archive), now)
-	if err != nil {
-		return err
-	}
-	if len(changelog) == 0 {
-		return errMissing
+		return nil, fmt.Errorf("%w: %w", errFactsKafka, err)
 	}
 	f.batch.needsArchive = false // the archive's ends now cover the deletions that were read
-	if f.checkedAt, f.tableRuns = now, runs; !changed && f.consumer != nil && f.at.read() == read {
-		return nil
-	}
-	if changed {
-		f.replaced = nil
-	}
-	if f.isComplete = f.isComplete && (!changed || f.at.lag() < batchOrders); len(f.batch.rows) == 0 {
-		f.publish()
-	}
-	return f.openConsumer()
+	f.checkedAt, f.tableRuns = now, runs
+	return slices.Concat(table, archive), nil
 }
+
+// Restart accepts a partition of which nothing is stored. For any other, the whole store is rebuilt.
+func (f *factsFeed) Restart(_ context.Context, p *changelog.Position, why string) error {
+	if why != "" && p.Next > 0 {
+		return fmt.Errorf("%w in topic %s: %s", errFactsOutdated, p.Topic, why)
+	}
+	f.hasNewPartitions = true
+	return nil
+}
+
+// Store commits a full batch in the middle of a round.
+func (f *factsFeed) Store(ctx context.Context) error { return f.commit(ctx, false) }
 
 func (f *factsFeed) archiveTopic() string { return f.orders.deps.Names.In(topology.Archive) }
 
@@ -268,125 +288,29 @@ func (f *factsFeed) noteDenied() {
 	f.deniedAt = time.Now()
 }
 
-func (f *factsFeed) openConsumer() (err error) {
-	f.closeConsumer()
-	from := map[string]map[int32]kgo.Offset{}
-	for _, p := range f.at.Positions {
-		if f.skipsChangelog && p.Topic == f.orders.table {
-			continue
-		}
-		if from[p.Topic] == nil {
-			from[p.Topic] = map[int32]kgo.Offset{}
-		}
-		from[p.Topic][p.Partition.Partition] = kgo.NewOffset().At(p.Next)
-	}
-	kafka := f.orders.deps.Kafka
-	f.consumer, err = kafka.Client(kgo.ConsumePartitions(from), kgo.FetchIsolationLevel(kgo.ReadCommitted()),
-		kgo.KeepControlRecords(), kgo.ConsumeResetOffset(kgo.NoResetOffset()), kgo.FetchMaxWait(kafka.FetchWait()),
-		kgo.FetchMaxBytes(factsFetchBytes), kgo.FetchMaxPartitionBytes(factsFetchBytes/4))
-	return err
-}
-
-func (f *factsFeed) closeConsumer() {
-	if f.consumer != nil {
-		f.consumer.Close()
-		f.consumer = nil
-	}
-}
-
-// drain reads each partition up to its End, or until no more records arrive.
+// drain reads each partition up to its End. If records stop arriving before that, the next round follows at once.
 func (f *factsFeed) drain(ctx context.Context) error {
 	if err := f.takeFollowed(ctx); err != nil {
 		return err
 	}
-	var noWait context.Context // nil returns only what has already arrived
-	fetches := f.consumer.PollFetches(noWait)
-	fetches.EachPartition(func(fetched kgo.FetchTopicPartition) {
-		if p := f.at.position(fetched.Topic, fetched.Partition); p != nil && fetched.Err == nil {
-			p.End = max(p.End, fetched.LastStableOffset)
+	err := f.reader.CatchUp(ctx)
+	if refused, ok := errors.AsType[*changelog.FetchError](err); ok {
+		if !client.IsDenied(err) || refused.Topic != f.archiveTopic() {
+			return fmt.Errorf("%w: %w", errFactsKafka, err)
 		}
-	})
-	for lag, movedAt := f.at.lag(), time.Now(); ; {
-		if err := cmp.Or(ctx.Err(), f.take(ctx, fetches)); err != nil || f.at.lag() == 0 {
-			return err
-		}
-		if left := f.at.lag(); left < lag {
-			lag, movedAt = left, time.Now()
-		} else if time.Since(movedAt) >= factsPollWait {
-			tasks.Wake(f.hurry)
-			return f.skipEmptyEnds(ctx)
-		}
-		poll, cancel := context.WithTimeout(ctx, factsPollWait)
-		fetches = f.consumer.PollFetches(poll)
-		cancel()
+		f.noteDenied()
+		return changelog.ErrChanged
 	}
-}
-
-// skipEmptyEnds moves to the end of each partition whose last records were compacted away, and so will never arrive.
-func (f *factsFeed) skipEmptyEnds(ctx context.Context) error {
-	if err := f.check(ctx); err != nil {
-		return err
+	if f.reader.Lag() > 0 {
+		tasks.Wake(f.hurry)
 	}
-	ctx, cancel := context.WithTimeout(ctx, factsAdminWait)
-	defer cancel()
-	for _, p := range f.at.Positions {
-		if p.Next >= p.End {
-			continue
-		}
-		rest := client.Span{From: p.Next, To: p.End}
-		if !spans.IsEmpty(ctx, f.orders.deps.Kafka, p.Topic, p.Partition.Partition, rest) {
-			continue
-		}
-		if err := errors.Join(p.skipTo(p.End, time.Now()), f.openConsumer()); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// take adds fetched records to the batch, which it commits whenever it is full.
-func (f *factsFeed) take(ctx context.Context, fetches kgo.Fetches) error {
-	var p *factsPosition
-	now := time.Now().Round(0)
-	for r := range fetches.RecordsAll() {
-		if p == nil || p.Partition.Partition != r.Partition || p.Topic != r.Topic {
-			p = f.at.position(r.Topic, r.Partition)
-		}
-		if r.Offset != p.Next {
-			if err := p.skipTo(r.Offset, now); err != nil {
-				return err
-			}
-		}
-		if p.Next++; r.Timestamp.After(p.SeenAt) && r.Timestamp.Before(now) {
-			p.SeenAt = r.Timestamp
-		}
-		if f.collect(r); f.batch.isFull() {
-			if err := f.commit(ctx, false); err != nil {
-				return err
-			}
-		}
-	}
-	for _, e := range fetches.Errors() {
-		switch {
-		case e.Topic == "": // the poll's timeout
-			continue
-		case client.IsDenied(e.Err) && e.Topic == f.archiveTopic():
-			f.noteDenied()
-		case errors.As(e.Err, new(*kgo.ErrDataLoss)):
-			return fmt.Errorf("%w: %w", errFactsOutdated, e.Err)
-		case !errors.Is(e.Err, kerr.OffsetOutOfRange) && !client.TopicGone(e.Err):
-			return fmt.Errorf("%w: topic %s: %w", errFactsKafka, e.Topic, e.Err)
-		}
-		f.closeConsumer()
-		return f.check(ctx)
-	}
-	return nil
+	return err
 }
 
 // commit stores the batch, wakes waiting requests, and then runs the merges that are due.
 func (f *factsFeed) commit(ctx context.Context, isCaughtUp bool) error {
 	hasRows := len(f.batch.rows) > 0
-	lacksArchive := f.batch.needsArchive || slices.ContainsFunc(f.at.Positions, func(p *factsPosition) bool {
+	lacksArchive := f.batch.needsArchive || slices.ContainsFunc(f.at.Positions, func(p *changelog.Position) bool {
 		return p.Topic != f.orders.table && p.Next < p.End
 	})
 	f.lacksArchive.CompareAndSwap(false, lacksArchive) // set before the deletions show, and cleared after the copies do
@@ -419,7 +343,7 @@ func (f *factsFeed) commit(ctx context.Context, isCaughtUp bool) error {
 
 // publish reports the checkpoint as stored, so the batch must be empty.
 func (f *factsFeed) publish() {
-	p := factsProgress{store: f.store, lag: f.at.lag(), isComplete: f.isComplete, isLoading: f.isLoading,
+	p := factsProgress{store: f.store, lag: f.reader.Lag(), isComplete: f.isComplete, isLoading: f.isLoading,
 		tableRuns: f.tableRuns,
 		keptSince: f.at.KeptSince, tableSince: f.at.TableSince, purged: f.at.PurgeID}
 	for _, at := range f.at.Positions {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"weir/internal/support/changelog"
 	"weir/topology/retry"
 )
 
@@ -61,15 +62,15 @@ func (f *factsFeed) takeFollowed(ctx context.Context) error {
 		if followed == nil || !isWanted || f.tableRuns != f.orders.runs.Load() {
 			break
 		}
-		fetched, ok := f.continuation(followed)
+		records, ok := f.continuation(followed)
 		if !ok {
 			break
 		}
 		hasMoved = true
-		if err := f.take(ctx, kgo.Fetches{{Topics: []kgo.FetchTopic{fetched}}}); err != nil {
+		if err := f.reader.Take(ctx, slices.Values(records)); err != nil {
 			return err
 		}
-		isEnough = !slices.ContainsFunc(f.at.Positions, func(p *factsPosition) bool {
+		isEnough = !slices.ContainsFunc(f.at.Positions, func(p *changelog.Position) bool {
 			return p.Topic == f.orders.table && p.Next < p.End
 		})
 		if isEnough || time.Now().After(deadline) || !retry.Pause(ctx, followedWithin/25) {
@@ -79,20 +80,22 @@ func (f *factsFeed) takeFollowed(ctx context.Context) error {
 	if isEnough == f.skipsChangelog && (isEnough || !hasMoved) {
 		return nil
 	}
-	f.skipsChangelog = isEnough
-	return f.openConsumer()
+	supplied := ""
+	if f.skipsChangelog = isEnough; isEnough {
+		supplied = f.orders.table
+	}
+	f.reader.Supply(supplied)
+	return nil
 }
 
 // continuation returns the records that the feed lacks, or false if they don't start at its position in each partition.
-func (f *factsFeed) continuation(followed map[int32][]*kgo.Record) (kgo.FetchTopic, bool) {
-	fetched := kgo.FetchTopic{Topic: f.orders.table}
+func (f *factsFeed) continuation(followed map[int32][]*kgo.Record) (lacking []*kgo.Record, ok bool) {
 	for partition, records := range followed {
-		p := f.at.position(f.orders.table, partition)
+		p := changelog.Find(f.at.Positions, f.orders.table, partition)
 		if p == nil || records[0].Offset > p.Next {
-			return fetched, false
+			return nil, false
 		}
-		records = slices.DeleteFunc(records, func(r *kgo.Record) bool { return r.Offset < p.Next })
-		fetched.Partitions = append(fetched.Partitions, kgo.FetchPartition{Partition: partition, Records: records})
+		lacking = append(lacking, slices.DeleteFunc(records, func(r *kgo.Record) bool { return r.Offset < p.Next })...)
 	}
-	return fetched, true
+	return lacking, true
 }

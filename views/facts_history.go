@@ -63,7 +63,7 @@ func (f *factsFeed) awaitHistory(ctx context.Context) {
 		s.tombstones = min(s.tombstones, p.Tombstones)
 	}
 	f.noteVisible()
-	lag, hasNews := f.at.lag(), true
+	lag, hasNews := f.reader.Lag(), true
 	s.isArriving = lag >= factsBurst && (f.isLoading || engine.InBulk()) && f.orders.isInThePast()
 	for tick := time.Tick(time.Second); ctx.Err() == nil; {
 		s.isWaiting, s.isAsked = f.orders.hasHistoryWaiting(), f.isAsked.Load()
@@ -71,14 +71,15 @@ func (f *factsFeed) awaitHistory(ctx context.Context) {
 		if !s.mustWait() || !f.isComplete || f.hasUrgentWork() {
 			return
 		}
-		f.closeConsumer()                // what it has fetched may be compacted meanwhile
+		f.reader.Disconnect()            // what it has fetched may be compacted meanwhile
 		if f.isLoading = true; hasNews { // each report makes the waiters send another hurry
 			f.publish()
 		}
 		select {
 		case <-tick:
 			f.noteVisible()
-			s.isArriving, lag, hasNews = f.at.lag()-lag >= factsBurst && f.orders.isInThePast(), f.at.lag(), true
+			s.isArriving = f.reader.Lag()-lag >= factsBurst && f.orders.isInThePast()
+			lag, hasNews = f.reader.Lag(), true
 		case <-f.hurry:
 			hasNews = false
 		case <-ctx.Done():

@@ -4,94 +4,75 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"maps"
+	"fmt"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"weir/internal/support/changelog"
 	"weir/topology/client"
 	"weir/topology/engine"
-	"weir/topology/retry"
 	"weir/topology/table"
+	"weir/views/sink"
 )
 
 const (
 	// gather is the pause between writes to the copy, which makes its batches larger and cheaper.
-	gather      = 25 * time.Millisecond
-	expireEvery = time.Minute
-	// settle is how long a copy that is short of the topic's end must get no records to count as complete. Compaction
-	// may have removed the last offsets.
-	settle = 10 * time.Second
+	gather       = 25 * time.Millisecond
+	expireEvery  = time.Minute
+	batchRecords = 5_000
 )
+
+// errReplaced means that the local copy was made from another topic, or has records that the topic has lost.
+var errReplaced = errors.New("the topic was replaced")
 
 // follow keeps the local copy current until something fails. It calls found once the topic exists.
 func (s *Service) follow(ctx context.Context, found func()) error {
-	opened := s.openStore() // first, so that earlier answers can be read while Kafka is away
-	topic, spans, err := s.ensureTopic(ctx)
-	if err == nil {
-		found()
-	}
-	if err = errors.Join(opened, err); err != nil {
-		return err
-	}
-	if st := s.store.Load(); !st.continues(topic.ID, spans) {
-		s.cfg.Logger.Warn("topic was replaced; rebuilding the local copy", "topic", s.cfg.Topic.Name)
-		if st.Topic != topic.ID {
-			s.producer.Load().PurgeTopicsFromProducing(s.cfg.Topic.Name)
+	for {
+		opened := s.openStore() // first, so that earlier answers can be read while Kafka is away
+		topic, err := s.ensureTopic(ctx)
+		if err == nil {
+			found()
 		}
-		s.store.Store(nil)
-		if err := errors.Join(st.db.Remove(), s.openStore()); err != nil {
+		if err = errors.Join(opened, err); err != nil {
+			return err
+		}
+		f := s.newFollower(topic)
+		switch err = f.reader.Run(ctx); {
+		case f.failure != nil: // LevelDB repeats an error until it is reopened
+			s.closeStore(f.failure)
+			return err
+		case errors.Is(err, errReplaced):
+			s.cfg.Logger.Warn("topic was replaced; rebuilding the local copy", "topic", s.cfg.Topic.Name)
+			if f.st.Topic != topic.ID {
+				s.producer.Load().PurgeTopicsFromProducing(s.cfg.Topic.Name)
+			}
+			s.store.Store(nil)
+			if err := f.st.db.Remove(); err != nil {
+				return err
+			}
+		case !errors.Is(err, changelog.ErrChanged):
 			return err
 		}
 	}
-	f := &follower{Service: s, st: s.store.Load(), ends: map[int32]int64{}, active: time.Now()}
-	f.st.Topic = topic.ID
-	if keep := topic.Retention; keep > 0 && keep < f.st.retention() { // an erasure finds only what is in the topic
-		s.cfg.Logger.Warn("topic's retention.ms is shorter than decide.retention; using it", "topic", topic.Name,
-			"retention", keep)
-		f.st.keep.Store(int64(keep))
-	}
-	for p, span := range spans {
-		f.st.Next[p], f.ends[p] = max(f.st.Next[p], span.From), span.To
-	}
-	err = s.consume(ctx, f.st.Next, func(records []*kgo.Record) (time.Duration, error) {
-		idle, err := f.take(ctx, records)
-		if len(records) > 0 {
-			s.denied.Store(false)
-		}
-		s.following.Store(true)
-		if len(records) > 0 && s.complete.Load() {
-			retry.Pause(ctx, gather)
-		}
-		return idle, err
-	})
-	if f.failure != nil { // LevelDB repeats an error until it is reopened
-		s.closeStore(f.failure)
-	}
-	return err
 }
 
-// ensureTopic creates the topic if it is missing, and returns its description and the offsets of each partition.
-func (s *Service) ensureTopic(ctx context.Context) (*client.TopicInfo, map[int32]client.Span, error) {
+// ensureTopic creates the topic if it is missing, and returns its description.
+func (s *Service) ensureTopic(ctx context.Context) (*client.TopicInfo, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	adm, topic := kadm.NewClient(s.producer.Load()), s.cfg.Topic.Name
-	infos, err := client.Describe(ctx, adm, topic)
+	infos, err := client.Describe(kadm.WithAuthorizedOps(ctx), adm, topic) // goes past the client's cache
 	if err == nil && infos[0].Missing {
 		if err = client.EnsureTopic(ctx, adm, s.cfg.Topic); err == nil {
 			infos, err = client.Describe(ctx, adm, topic)
 		}
 	}
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
-	starts, ends, err := client.Bounds(ctx, adm, topic)
-	spans := map[int32]client.Span{}
-	for p, end := range ends[topic] {
-		spans[p] = client.Span{From: starts[topic][p].Offset, To: end.Offset}
-	}
-	return &infos[0], spans, err
+	return &infos[0], nil
 }
 
 // openStore opens the local copy if it is closed, and resumes the comparisons that it is waiting for.
@@ -132,65 +113,101 @@ func (s *Service) closeStore(failure error) {
 	}
 }
 
-// follower holds the state of one attempt to follow the topic.
+// follower holds the state of one attempt to follow the topic. It is a changelog.Destination.
 type follower struct {
 	*Service
 	st      *store
-	ends    map[int32]int64 // of the partitions that haven't been read up to where they ended at the start
-	active  time.Time       // when records last arrived
+	topicID string
+	reader  *changelog.Follower
+	records []*kgo.Record // the batch
 	expired time.Time
 	failure error // of the local copy
 }
 
-// take applies new records and deletes expired ones; see taker.
-func (f *follower) take(ctx context.Context, records []*kgo.Record) (idle time.Duration, err error) {
-	now := time.Now()
-	if len(records) > 0 {
-		f.active, err = now, f.apply(records, now)
+func (s *Service) newFollower(topic *client.TopicInfo) *follower {
+	f := &follower{Service: s, st: s.store.Load(), topicID: topic.ID}
+	if keep := topic.Retention; keep > 0 && keep < f.st.retention() { // an erasure finds only what is in the topic
+		s.cfg.Logger.Warn("topic's retention.ms is shorter than decide.retention; using it", "topic", topic.Name,
+			"retention", keep)
+		f.st.keep.Store(int64(keep))
 	}
-	idle = expireEvery
+	var stored []*changelog.Position
+	for partition, next := range f.st.Next {
+		stored = append(stored, &changelog.Position{Next: next,
+			Partition: sink.Partition{Topic: topic.Name, Partition: partition, TopicID: f.st.Topic}})
+	}
+	s.complete.Store(false)
+	f.reader = changelog.New(changelog.Config{Kafka: s.cfg.Kafka, Fetch: fetchOptions(), Gaps: changelog.IgnoreGaps,
+		WriteEvery: gather}, f, stored)
+	return f
+}
+
+// Partitions returns the topic's partitions.
+func (f *follower) Partitions(ctx context.Context) ([]sink.Partition, error) {
+	ctx, cancel := context.WithTimeout(kadm.WithAuthorizedOps(ctx), requestTimeout)
+	defer cancel()
+	partitions, err := sink.Partitions(ctx, kadm.NewClient(f.producer.Load()), []string{f.cfg.Topic.Name})
+	if err == nil && len(partitions) == 0 {
+		return nil, fmt.Errorf("topic %s doesn't exist", f.cfg.Topic.Name)
+	}
+	for i := range partitions {
+		if partitions[i].TopicID == "" { // for brokers without ids, the copy has stored one of zeros
+			partitions[i].TopicID = f.topicID
+		}
+		if partitions[i].TopicID != f.topicID {
+			return nil, changelog.ErrChanged
+		}
+	}
+	return partitions, err
+}
+
+// Restart accepts a new partition. For any other, the whole copy is rebuilt.
+func (f *follower) Restart(_ context.Context, _ *changelog.Position, why string) error {
+	if why != "" {
+		return errReplaced
+	}
+	return nil
+}
+
+// Add puts a record into the batch.
+func (f *follower) Add(r *kgo.Record) (isFull bool) {
+	f.records = append(f.records, r)
+	return len(f.records) >= batchRecords
+}
+
+// Store applies the batch, and deletes expired records.
+func (f *follower) Store(context.Context) (err error) {
+	records, now := f.records, time.Now()
+	f.records, f.st.Topic = nil, f.topicID
+	for _, p := range f.reader.Positions {
+		f.st.Next[p.Partition.Partition] = p.Next
+	}
+	if len(records) > 0 {
+		f.denied.Store(false)
+		err = f.apply(records, now)
+	}
 	if err == nil && now.Sub(f.expired) >= expireEvery {
 		var done bool
 		if done, err = f.st.expire(now); done {
 			f.expired = now
-		} else {
-			idle = gather
 		}
 	}
-	maps.DeleteFunc(f.ends, func(p int32, end int64) bool { return f.st.Next[p] >= end })
-	if len(f.ends) > 0 && now.Sub(f.active) > settle {
-		f.checkSilence(ctx)
-	}
-	if f.complete.Store(len(f.ends) == 0); len(f.ends) > 0 {
-		idle = min(idle, time.Second)
-	}
+	f.reader.StoreWithin(max(gather, time.Until(f.expired.Add(expireEvery))))
+	f.complete.CompareAndSwap(false, f.reader.Lag() == 0)
+	f.following.Store(true)
 	f.failure = errors.Join(err, f.st.failed())
-	return idle, f.failure
-}
-
-// checkSilence accepts that the missing offsets have no records, unless Kafka is away.
-func (f *follower) checkSilence(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, time.Second)
-	defer cancel()
-	if _, _, err := client.Bounds(ctx, kadm.NewClient(f.producer.Load()), f.cfg.Topic.Name); err != nil {
-		f.active = time.Now()
-	} else {
-		clear(f.ends)
-	}
+	return f.failure
 }
 
 // apply writes records to the copy, and then starts what depends on them.
 func (f *follower) apply(records []*kgo.Record, now time.Time) error {
 	b := f.st.begin(now)
 	for _, r := range records {
-		if !r.Attrs.IsControl() {
-			own := bytes.Equal(header(r, headerServer), f.name)
-			if err := b.apply(r.Key, r.Value, own, header(r, headerErased) != nil); err != nil {
-				f.cfg.Logger.Warn("skipping invalid assessment", "topic", r.Topic, "partition", r.Partition,
-					"offset", r.Offset, "error", err)
-			}
+		own := bytes.Equal(header(r, headerServer), f.name)
+		if err := b.apply(r.Key, r.Value, own, header(r, headerErased) != nil); err != nil {
+			f.cfg.Logger.Warn("skipping invalid assessment", "topic", r.Topic, "partition", r.Partition,
+				"offset", r.Offset, "error", err)
 		}
-		f.st.Next[r.Partition] = r.Offset + 1
 	}
 	if err := b.commit(); err != nil {
 		return err

@@ -13,7 +13,6 @@ import (
 	"weir/internal/support/tasks"
 	"weir/topology/assessment"
 	"weir/topology/client"
-	"weir/topology/compacted"
 	"weir/topology/retry"
 )
 
@@ -126,11 +125,6 @@ const (
 	fetchWait = 5 * time.Second
 )
 
-// A taker handles a batch of records, which may be empty. It returns how long it can wait for the next one.
-type taker func([]*kgo.Record) (idle time.Duration, err error)
-
-// consume passes the topic's records to take, from the given offsets on, until it or the client fails.
-func (s *Service) consume(ctx context.Context, from map[int32]int64, take taker) error {
-	return compacted.Consume(ctx, s.cfg.Kafka, s.cfg.Topic.Name, from, take, kgo.KeepControlRecords(),
-		kgo.FetchMaxWait(fetchWait), kgo.FetchMaxBytes(fetchBytes), kgo.FetchMaxPartitionBytes(fetchBytes/8))
+func fetchOptions() []kgo.Opt {
+	return []kgo.Opt{kgo.FetchMaxWait(fetchWait), kgo.FetchMaxBytes(fetchBytes), kgo.FetchMaxPartitionBytes(fetchBytes / 8)}
 }

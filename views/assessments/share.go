@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/topology/client"
+	"weir/topology/compacted"
 )
 
 // maxRefill limits the records that are read at the start. More wouldn't fit in the memory for recent requests.
@@ -26,14 +27,15 @@ func (s *Service) share(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return s.consume(ctx, ends, func(records []*kgo.Record) (time.Duration, error) {
+	take := func(records []*kgo.Record) (time.Duration, error) {
 		for _, r := range records {
 			if s.isShared(r) {
 				s.cfg.Share(header(r, headerShared), r.Timestamp)
 			}
 		}
 		return time.Hour, nil
-	})
+	}
+	return compacted.Consume(ctx, s.cfg.Kafka, s.cfg.Topic.Name, ends, take, fetchOptions()...)
 }
 
 // isShared reports whether a record has a request that still counts, and that this process didn't answer.

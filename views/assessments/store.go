@@ -11,7 +11,6 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"weir/topology/assessment"
-	"weir/topology/client"
 	"weir/topology/engine"
 )
 
@@ -139,16 +138,6 @@ func (st *store) failed() error {
 		return *err
 	}
 	return nil
-}
-
-// continues reports whether the copy was made from this topic, and has no records that the topic has lost.
-func (st *store) continues(topic string, spans map[int32]client.Span) bool {
-	for p, next := range st.Next {
-		if st.Topic != topic || next > spans[p].To {
-			return false
-		}
-	}
-	return true
 }
 
 const expireAtOnce = 2_000 // records

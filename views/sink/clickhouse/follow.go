@@ -11,21 +11,22 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	database "weir/internal/figures/clickhouse"
-	"weir/internal/support/spans"
+	"weir/internal/support/changelog"
 	"weir/topology/client"
 	"weir/topology/retry"
 	"weir/views/sink"
 )
 
 const (
-	saveEvery    = 30 * time.Second // while no records arrive
+	writeEvery   = 500 * time.Millisecond // unless a batch is full; ClickHouse prefers few large inserts
+	saveEvery    = 30 * time.Second       // while no records arrive
 	archivePause = 100 * time.Millisecond
 )
 
 var errSlowFill = errors.New("filling a partition took so long that deletions may be missed; " +
 	"start more instances, or raise delete.retention.ms of the orders table and the archive")
 
-// follower stores this instance's partitions of one topic.
+// follower stores this instance's partitions of one topic. It is a changelog.Destination.
 type follower struct {
 	*Sink
 	admin      *kadm.Client
@@ -33,8 +34,10 @@ type follower struct {
 	partitions []sink.Partition // all of the topic's, in order, as of the last check
 	isMine     func(partition int32) bool
 
-	writer             *database.Writer
-	checkedAt, savedAt time.Time
+	reader  *changelog.Follower
+	writer  *database.Writer
+	batch   batch
+	savedAt time.Time
 }
 
 // sourceOf converts a partition to its source, and back.
@@ -51,26 +54,17 @@ func (f *follower) run(ctx context.Context) error {
 	if err := f.claim(ctx); err != nil {
 		return err
 	}
-	from := map[int32]kgo.Offset{}
-	for _, p := range f.writer.Positions {
-		if f.exists(p) { // with the last stored record, which shows whether the log is still the same
-			from[p.Partition] = kgo.NewOffset().At(max(p.Next-1, f.partitions[p.Partition].Start))
+	var stored []*changelog.Position
+	for source, p := range f.writer.Positions {
+		if p.Partition = f.sourceOf(source); !f.exists(p) || p.Topic != "" && !p.IsGone {
+			stored = append(stored, &changelog.Position{Next: p.Next, SeenAt: p.SeenAt, LastAt: p.LastAt,
+				Partition: sink.Partition{Topic: f.topic, Partition: p.Partition, TopicID: p.TopicID}})
 		}
 	}
-	consumer, err := f.cfg.Kafka.Client(kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{f.topic: from}),
-		kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.KeepControlRecords(),
-		kgo.ConsumeResetOffset(kgo.NoResetOffset()),
-		kgo.FetchMaxWait(f.cfg.Kafka.FetchWait()), kgo.FetchMaxBytes(batchBytes/2), kgo.MaxConcurrentFetches(2))
-	if err != nil {
-		return err
-	}
-	defer consumer.Close()
-	for ctx.Err() == nil {
-		if err := f.round(ctx, consumer); err != nil {
-			return err
-		}
-	}
-	return nil
+	f.reader = changelog.New(changelog.Config{Kafka: f.cfg.Kafka, WriteEvery: writeEvery, CheckEvery: f.checkEvery,
+		Fetch: []kgo.Opt{kgo.FetchMaxWait(f.cfg.Kafka.FetchWait()), kgo.FetchMaxBytes(batchBytes / 2),
+			kgo.MaxConcurrentFetches(2)}}, f, stored)
+	return f.reader.Run(ctx)
 }
 
 // claim takes over this instance's partitions, including those that only ClickHouse still has.
@@ -97,128 +91,64 @@ func (f *follower) claim(ctx context.Context) error {
 		f.health.Skipped.Inc()
 		f.log.Warn("unreadable row skipped", "topic", f.topic, "key", key, "error", err)
 	}
-	if err := f.refresh(ctx); err != nil { // the previous owner may have passed the ends that were listed
-		return err
-	}
-	for source, p := range f.writer.Positions {
-		if p.Partition = f.sourceOf(source); !f.exists(p) {
-			f.refill(p, "the partition no longer exists")
-		} else if p.Topic == "" || p.IsGone {
-			p.Restart(f.partitions[p.Partition], f.checkedAt)
-		} else if why := f.outdated(p); why != "" {
-			f.refill(p, why)
-		}
-	}
-	return f.save(ctx, nil)
+	return nil
 }
 
-// outdated returns why a partition must be read from its start again, or "".
-func (f *follower) outdated(p *database.Position) string {
-	is := f.partitions[p.Partition]
-	is.Tombstones = max(is.Tombstones, 4*saveEvery)
-	_, why := sink.Continue(&sink.Position{TopicID: p.TopicID, Next: p.Next, SeenAt: p.SeenAt}, is, "", f.checkedAt)
-	if why == "" && p.Next >= is.End {
-		p.SeenAt = f.checkedAt
-	}
-	return why
-}
-
-// refill starts a partition again. Its rows stay until they are replaced, or turn out to be left over.
-func (f *follower) refill(p *database.Position, why string) {
-	f.health.Refills.Inc()
-	f.log.Warn("rereading a partition", "topic", f.topic, "partition", p.Partition, "reason", why)
-	is := sink.Partition{Topic: f.topic, Partition: p.Partition, TopicID: p.TopicID}
-	if f.exists(p) {
-		is = f.partitions[p.Partition]
-	}
-	p.Restart(is, f.checkedAt)
-}
-
-// restart stores that a partition must be read again, and returns errChanged.
-func (f *follower) restart(ctx context.Context, p *database.Position, why string) error {
-	f.refill(p, why)
-	return cmp.Or(f.save(ctx, nil), errChanged)
-}
-
-// refresh looks up the partitions again, and returns errChanged if they have changed.
-func (f *follower) refresh(ctx context.Context) error {
-	now := time.Now().Round(0) // the monotonic clock stops while the machine sleeps
+// Partitions returns this instance's partitions. If the topic has changed, the group must divide them again.
+func (f *follower) Partitions(ctx context.Context) ([]sink.Partition, error) {
 	partitions, err := f.Sink.partitions(ctx, f.admin, f.topic)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if !slices.EqualFunc(partitions, f.partitions, func(a, b sink.Partition) bool { return a.TopicID == b.TopicID }) {
-		return errChanged
+		return nil, changelog.ErrChanged
 	}
-	f.partitions, f.checkedAt = partitions, now
-	return nil
+	f.partitions = partitions
+	return slices.DeleteFunc(slices.Clone(partitions), func(p sink.Partition) bool { return !f.isMine(p.Partition) }), nil
 }
 
-// check compares the positions with the topic as it is now.
-func (f *follower) check(ctx context.Context) error {
-	if err := f.refresh(ctx); err != nil {
-		return err
+// Restart starts to fill a partition. Its rows stay until they are replaced, or turn out to be left over.
+func (f *follower) Restart(ctx context.Context, at *changelog.Position, why string) error {
+	p := f.writer.Positions[f.sourceOf(at.Partition.Partition)]
+	var slow error
+	if p.IsFilling && why != changelog.Truncated && at.Start <= at.Next && at.Next <= at.End && !f.savedAt.IsZero() {
+		slow, why = errSlowFill, errSlowFill.Error()
 	}
-	for _, p := range f.writer.Positions {
-		if f.exists(p) {
-			is, why := f.partitions[p.Partition], f.outdated(p)
-			if why != "" && p.IsFilling && is.Start <= p.Next && p.Next <= is.End {
-				f.refill(p, errSlowFill.Error())
-				return cmp.Or(f.save(ctx, nil), errSlowFill)
-			}
-			if why != "" {
-				return f.restart(ctx, p, why)
-			}
-		}
+	if why != "" {
+		f.health.Refills.Inc()
+		f.log.Warn("rereading a partition", "topic", f.topic, "partition", p.Partition, "reason", why)
 	}
-	return nil
+	if p.Restart(at.Partition, time.Now()); f.savedAt.IsZero() { // the first Store saves all partitions at once
+		return nil
+	}
+	return cmp.Or(f.save(ctx, nil), slow)
 }
 
-// round stores one batch.
-func (f *follower) round(ctx context.Context, consumer *kgo.Client) error {
-	b, err := f.collect(ctx, consumer)
-	if lost, ok := errors.AsType[lostError](err); ok {
-		return f.restart(ctx, lost.position, lost.Error())
+// Add puts a record into the batch.
+func (f *follower) Add(r *kgo.Record) (isFull bool) {
+	f.batch.add(r, f.sourceOf(r.Partition))
+	return f.batch.isFull()
+}
+
+// Store writes the batch and the positions. While nothing moves, it writes them only every saveEvery.
+func (f *follower) Store(ctx context.Context) error {
+	b, hasMoved := f.batch, false
+	f.batch = batch{}
+	for _, at := range f.reader.Positions {
+		source := f.sourceOf(at.Partition.Partition)
+		p, note := f.writer.Positions[source], b.notes[source]
+		hasMoved = hasMoved || p.Next != at.Next
+		p.Next, p.LastAt, p.SeenAt = at.Next, at.LastAt, at.SeenAt
+		p.KeptSince, p.TableSince = max(p.KeptSince, note.KeptSince), max(p.TableSince, note.TableSince)
 	}
-	if err != nil || time.Now().Round(0).Sub(f.checkedAt) > f.checkEvery { // before the batch hides a long pause
-		if err := cmp.Or(ctx.Err(), f.check(ctx), err); err != nil {
-			return err
-		}
-		f.skipEmptyEnds(ctx, b)
-	}
-	for source, p := range b.positions {
-		p.SeenAt = latest(p.SeenAt, f.writer.Positions[source].SeenAt)
-		*f.writer.Positions[source] = *p
-	}
-	if len(b.positions) > 0 || time.Since(f.savedAt) > saveEvery {
+	if hasMoved || time.Since(f.savedAt) >= saveEvery {
 		if err := f.save(ctx, b.records); err != nil {
 			return err
 		}
 		f.health.Records.Add(float64(b.read))
 	}
+	f.reader.StoreWithin(time.Until(f.savedAt.Add(saveEvery)))
 	return f.finishFills(ctx)
-}
-
-func latest(a, b time.Time) time.Time {
-	if a.After(b) {
-		return a
-	}
-	return b
-}
-
-// skipEmptyEnds moves to the end of each partition whose last records were compacted away, and so will never arrive.
-func (f *follower) skipEmptyEnds(ctx context.Context, b *batch) {
-	ctx, cancel := context.WithTimeout(ctx, kafkaTimeout)
-	defer cancel()
-	for source, p := range f.writer.Positions {
-		if f.exists(p) && p.Next < f.partitions[p.Partition].End && b.positions[source] == nil && !b.isFull() {
-			end := f.partitions[p.Partition].End
-			if spans.IsEmpty(ctx, f.cfg.Kafka, f.topic, p.Partition, client.Span{From: p.Next, To: end}) {
-				p = b.positionOf(source, p)
-				p.Next, p.LastAt = end, 0
-			}
-		}
-	}
 }
 
 func (f *follower) save(ctx context.Context, records []database.Record) error {
@@ -226,13 +156,7 @@ func (f *follower) save(ctx context.Context, records []database.Record) error {
 	if err := f.writer.Write(ctx, records); err != nil {
 		return err
 	}
-	var lag int64
-	for _, p := range f.writer.Positions {
-		if f.exists(p) {
-			lag += max(0, f.partitions[p.Partition].End-p.Next)
-		}
-	}
-	f.lag[-f.sourceOf(0)].Store(lag)
+	f.lag[-f.sourceOf(0)].Store(f.reader.Lag())
 	if inTable, inArchive := f.lag[0].Load(), f.lag[1].Load(); min(inTable, inArchive) >= 0 {
 		f.health.Lag.Set(float64(inTable + inArchive))
 	}

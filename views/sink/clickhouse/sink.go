@@ -24,6 +24,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	database "weir/internal/figures/clickhouse"
+	"weir/internal/support/changelog"
 	"weir/internal/support/tasks"
 	"weir/topology"
 	"weir/topology/client"
@@ -41,9 +42,6 @@ const (
 	// PurgedWithin is how long ClickHouse's disks keep a replaced value while the sink runs, if a purge takes an hour.
 	PurgedWithin = purgeEvery + 2*time.Hour
 )
-
-// errChanged restarts the sink without a pause.
-var errChanged = errors.New("a topic has changed")
 
 // Config holds the settings and dependencies of a Sink.
 type Config struct {
@@ -100,7 +98,7 @@ func (s *Sink) Run(ctx context.Context) error {
 	defer cl.Close()
 	retry.Restart(ctx, retry.Growing{First: time.Second, Longest: 10 * time.Second}, func(ctx context.Context) error {
 		for {
-			if err := s.join(ctx, kadm.NewClient(cl)); !errors.Is(err, errChanged) {
+			if err := s.join(ctx, kadm.NewClient(cl)); !errors.Is(err, changelog.ErrChanged) { // which needs no pause
 				return err
 			}
 		}
@@ -179,7 +177,7 @@ func (s *Sink) partitions(ctx context.Context, admin *kadm.Client, topic string)
 
 // write stores the assigned partitions until ctx ends or something fails.
 func (s *Sink) write(ctx context.Context, admin *kadm.Client, assigned []int32) error {
-	changelog, err := s.partitions(ctx, admin, s.changelog)
+	table, err := s.partitions(ctx, admin, s.changelog)
 	if err != nil {
 		return err
 	}
@@ -187,14 +185,14 @@ func (s *Sink) write(ctx context.Context, admin *kadm.Client, assigned []int32) 
 	if err != nil {
 		return err
 	}
-	if len(changelog) == 0 {
-		return errChanged
+	if len(table) == 0 {
+		return changelog.ErrChanged
 	}
 	s.log.Info("writing to ClickHouse", "database", s.db.String(), "partitions", assigned)
-	isMine := func(partition int32) bool { return slices.Contains(assigned, partition%int32(len(changelog))) }
+	isMine := func(partition int32) bool { return slices.Contains(assigned, partition%int32(len(table))) }
 	// The archive has its own writer, because the changelog's writer waits for it.
 	work := []func(context.Context) error{
-		(&follower{Sink: s, admin: admin, topic: s.changelog, partitions: changelog, isMine: isMine}).run,
+		(&follower{Sink: s, admin: admin, topic: s.changelog, partitions: table, isMine: isMine}).run,
 		(&follower{Sink: s, admin: admin, topic: s.archive, partitions: archive, isMine: isMine}).run}
 	if isMine(0) {
 		work = append(work, s.purge)

@@ -80,7 +80,7 @@ func (f *follower) batch(records []*kgo.Record) *batch {
 	for i, r := range records {
 		at, key := topicPartition{r.Topic, r.Partition}, string(r.Key)
 		f.rows.Note(r)
-		if r.Attrs.IsControl() || key == "" || logic.IsReserved(key) || last[id{at, key}] != i {
+		if key == "" || logic.IsReserved(key) || last[id{at, key}] != i {
 			continue
 		}
 		from := source{key, int64(r.Partition), f.positions[at].Generation, r.Offset, r.Timestamp}

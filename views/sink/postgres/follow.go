@@ -13,9 +13,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"weir/internal/support/changelog"
 	"weir/topology/client"
 	"weir/topology/metric"
-	"weir/topology/retry"
 	"weir/views/sink"
 )
 
@@ -37,23 +37,24 @@ const (
 	metricsFormat = 2
 )
 
-// follower consumes the tables' topics and writes their rows over one connection.
+// follower writes the rows of the tables' topics over one connection. It is a changelog.Destination.
 type follower struct {
 	*Sink
 	conn      *pgx.Conn
-	kafka     *kgo.Client
+	admin     *kadm.Client
+	reader    *changelog.Follower
 	set       *metric.Set
 	rows      *sink.MetricRows
 	content   string // fingerprint of the metric definitions
 	positions positions
 	known     []sink.Partition
 	seenAt    time.Time // when caught-up positions were last refreshed
+
+	records []*kgo.Record // the batch
+	bytes   int
 }
 
-var (
-	errNoTables = errors.New("weir's tables do not exist yet; `weir process` creates them")
-	errChanged  = errors.New("topics or metrics have changed")
-)
+var errNoTables = errors.New("weir's tables do not exist yet; `weir process` creates them")
 
 // follow writes rows until ctx is cancelled or an error occurs.
 func (s *Sink) follow(ctx context.Context, conn *pgx.Conn) error {
@@ -68,31 +69,32 @@ func (s *Sink) follow(ctx context.Context, conn *pgx.Conn) error {
 		return err
 	}
 	defer cl.Close()
-	adm := kadm.NewClient(cl)
-	if f.known, err = f.partitions(ctx, adm); err != nil {
+	f.admin = kadm.NewClient(cl)
+	if f.known, err = f.partitions(ctx, f.admin); err != nil {
 		return err
 	}
 	if len(f.known) == 0 {
 		return errNoTables
 	}
 	if err := keepAlive(ctx, conn, checkEvery, func(ctx context.Context) error {
-		return f.rows.Learn(ctx, s.cfg.Kafka, adm, s.cfg.Names)
+		return f.rows.Learn(ctx, s.cfg.Kafka, f.admin, s.cfg.Names)
 	}); err != nil {
 		return fmt.Errorf("reading the history of metric definitions: %w", client.Diagnose(s.cfg.Kafka, err))
 	}
-	from, err := f.start(ctx)
-	if err != nil {
+	if f.content, err = f.rows.Fingerprint(); err != nil {
 		return err
 	}
-	if err := f.sweep(ctx); err != nil { // finish rereads of empty partitions, and sweeps interrupted by a restart
-		return err
+	f.reader = changelog.New(changelog.Config{Kafka: s.cfg.Kafka, WriteEvery: writeEvery, CheckEvery: checkEvery,
+		Fetch: []kgo.Opt{kgo.FetchMaxBytes(fetchBytes), kgo.FetchMaxPartitionBytes(fetchPartitionBytes),
+			kgo.MaxConcurrentFetches(2)}}, f, f.resumable())
+	err = f.reader.Run(ctx)
+	if refused, ok := errors.AsType[*changelog.FetchError](err); ok {
+		if refused.Topic == f.topics[3] && f.isDenied(err) {
+			return changelog.ErrChanged
+		}
+		return client.Diagnose(s.cfg.Kafka, err)
 	}
-	if f.kafka, err = f.consumer(from); err != nil {
-		return err
-	}
-	defer f.kafka.Close()
-	s.health.Set(true, "")
-	return f.run(ctx, adm)
+	return err
 }
 
 func (f *follower) partitions(ctx context.Context, adm *kadm.Client) (all []sink.Partition, err error) {
@@ -124,96 +126,106 @@ func (f *follower) isDenied(err error) bool {
 	return true
 }
 
-// start returns the offset at which to resume each partition, and stores the positions of new and reread partitions.
-func (f *follower) start(ctx context.Context) (map[string]map[int32]kgo.Offset, error) {
-	var err error
-	if f.content, err = f.rows.Fingerprint(); err != nil {
+// contentOf returns the version of the rows that come from a topic.
+func (f *follower) contentOf(topic string) string {
+	switch topic {
+	case f.topics[0]:
+		return strconv.Itoa(ordersFormat)
+	case f.topics[1]:
+		return strconv.Itoa(metricsFormat) + " " + f.content
+	}
+	return strconv.Itoa(format)
+}
+
+// resumable returns the stored positions of the known partitions, unless their rows have another version.
+func (f *follower) resumable() (stored []*changelog.Position) {
+	for _, is := range f.known {
+		if p := f.positions[topicPartition{is.Topic, is.Partition}]; p != nil && p.Content == f.contentOf(is.Topic) {
+			is.TopicID = p.TopicID
+			stored = append(stored, &changelog.Position{Partition: is, Next: p.Next, SeenAt: p.SeenAt})
+		}
+	}
+	return stored
+}
+
+// Partitions returns the partitions as they are now. If topics or metrics have changed, it returns ErrChanged, so that
+// follow is restarted.
+func (f *follower) Partitions(ctx context.Context) ([]sink.Partition, error) {
+	current, err := f.partitions(ctx, f.admin)
+	if err != nil {
 		return nil, err
 	}
-	from := map[string]map[int32]kgo.Offset{}
-	var reset []sink.Position
-	for _, p := range f.known {
-		content := strconv.Itoa(format)
-		switch p.Topic {
-		case f.topics[0]:
-			content = strconv.Itoa(ordersFormat)
-		case f.topics[1]:
-			content = strconv.Itoa(metricsFormat) + " " + f.content
-		}
-		at := topicPartition{p.Topic, p.Partition}
-		next, why := sink.Continue(f.positions[at], p, content, time.Now())
-		if why != "" {
-			f.health.Refills.Inc()
-			f.log.Warn("rereading table from the beginning; keeping its rows meanwhile", "topic", p.Topic, "partition",
-				p.Partition, "reason", why)
-		}
-		if why != "" || f.positions[at] == nil {
-			reset = append(reset, next)
-		}
-		f.positions[at] = &next
-		if from[p.Topic] == nil {
-			from[p.Topic] = map[int32]kgo.Offset{}
-		}
-		from[p.Topic][p.Partition] = kgo.NewOffset().At(next.Next)
+	content, err := f.rows.Fingerprint()
+	if err != nil {
+		return nil, err
 	}
-	return from, begin(ctx, f.conn, reset)
+	same := slices.EqualFunc(current, f.known, func(a, b sink.Partition) bool {
+		return a.Topic == b.Topic && a.Partition == b.Partition && a.TopicID == b.TopicID
+	})
+	if !same || f.cfg.Metrics.Load() != f.set || content != f.content {
+		return nil, changelog.ErrChanged
+	}
+	f.known = current
+	return current, nil
 }
 
-func (f *follower) consumer(from map[string]map[int32]kgo.Offset) (*kgo.Client, error) {
-	return f.cfg.Kafka.Client(kgo.ConsumePartitions(from), kgo.FetchIsolationLevel(kgo.ReadCommitted()),
-		kgo.KeepControlRecords(),
-		kgo.ConsumeResetOffset(kgo.NoResetOffset()), kgo.FetchMaxBytes(fetchBytes),
-		kgo.FetchMaxPartitionBytes(fetchPartitionBytes),
-		kgo.MaxConcurrentFetches(2))
-}
-
-func (f *follower) run(ctx context.Context, adm *kadm.Client) error {
-	var checked time.Time
-	for ctx.Err() == nil {
-		if time.Since(checked) > checkEvery {
-			if err := f.check(ctx, adm); err != nil {
-				return err
-			}
-			checked = time.Now()
+// Restart stores the starting position of a partition that is new or must be reread.
+func (f *follower) Restart(ctx context.Context, p *changelog.Position, why string) error {
+	at := topicPartition{p.Topic, p.Partition.Partition}
+	next, _ := sink.Continue(nil, p.Partition, f.contentOf(p.Topic), time.Now())
+	if was := f.positions[at]; was != nil {
+		if why == "" {
+			_, why = sink.Continue(was, p.Partition, next.Content, time.Now())
 		}
-		started := time.Now()
-		records, err := f.poll(ctx)
-		if err != nil {
+		next.Generation, next.Refilling, next.RefillTo = was.Generation+1, true, p.End
+		f.health.Refills.Inc()
+		f.log.Warn("rereading table from the beginning; keeping its rows meanwhile", "topic", p.Topic, "partition",
+			at.partition, "reason", why)
+	}
+	f.positions[at] = &next
+	return begin(ctx, f.conn, next)
+}
+
+// Add puts a record into the batch.
+func (f *follower) Add(r *kgo.Record) (isFull bool) {
+	f.records, f.bytes = append(f.records, r), f.bytes+len(r.Value)
+	return len(f.records) >= maxRecords || f.bytes >= 2*fetchBytes
+}
+
+// Store writes the batch. Without one, it only keeps the session alive. Once a minute, which is often enough for
+// delete.retention.ms, it also saves the positions that haven't moved.
+func (f *follower) Store(ctx context.Context) error {
+	records, savesAll := f.records, time.Since(f.seenAt) >= time.Minute
+	f.records, f.bytes = nil, 0
+	var steps []step
+	for _, p := range f.reader.Positions {
+		at := topicPartition{p.Topic, p.Partition.Partition}
+		if from := f.positions[at].Next; from != p.Next || savesAll {
+			steps = append(steps, step{at, from, p.Next, p.SeenAt})
+		}
+	}
+	f.health.Lag.Set(float64(f.reader.Lag()))
+	if len(steps) == 0 {
+		return withTimeout(ctx, connectTimeout, f.conn.Ping)
+	}
+	if err := f.write(ctx, records, steps); err != nil {
+		return err
+	}
+	if savesAll {
+		f.seenAt = time.Now()
+		if err := f.expire(ctx, f.known); err != nil {
 			return err
 		}
-		if len(records) > 0 {
-			if err := f.write(ctx, records); err != nil {
-				return err
-			}
-			if err := f.sweep(ctx); err != nil {
-				return err
-			}
-		}
-		if len(records) < maxRecords {
-			retry.Pause(ctx, writeEvery-time.Since(started))
-		}
 	}
+	if err := f.sweep(ctx); err != nil {
+		return err
+	}
+	f.health.Set(true, "")
 	return nil
 }
 
-func (f *follower) poll(ctx context.Context) ([]*kgo.Record, error) {
-	pollCtx, cancel := context.WithTimeout(ctx, writeEvery)
-	defer cancel()
-	fetches := f.kafka.PollRecords(pollCtx, maxRecords)
-	for _, e := range fetches.Errors() {
-		if e.Topic == f.topics[3] && f.isDenied(e.Err) {
-			return nil, errChanged
-		}
-		if pollCtx.Err() == nil && (!kerr.IsRetriable(e.Err) || client.TopicGone(e.Err)) {
-			return nil, fmt.Errorf("reading %s: %w", e.Topic, client.Diagnose(f.cfg.Kafka, e.Err))
-		}
-	}
-	return fetches.Records(), nil
-}
-
 // write stores the records' rows and offsets in one transaction.
-func (f *follower) write(ctx context.Context, records []*kgo.Record) error {
-	steps := f.steps(records)
+func (f *follower) write(ctx context.Context, records []*kgo.Record, steps []step) error {
 	b := f.batch(records)
 	rows := 0
 	err := withTimeout(ctx, writeTimeout, func(ctx context.Context) error {
@@ -241,25 +253,12 @@ func (f *follower) write(ctx context.Context, records []*kgo.Record) error {
 		p := f.positions[s.topicPartition]
 		p.Next, p.SeenAt = s.to, s.seen
 	}
-	f.health.Records.Add(float64(len(records)))
-	f.health.Rows.Add(float64(rows))
-	f.health.Written.SetToCurrentTime()
-	return nil
-}
-
-// steps returns the range of offsets that the records cover in each partition.
-func (f *follower) steps(records []*kgo.Record) (steps []step) {
-	index := map[topicPartition]int{}
-	for _, r := range records {
-		at := topicPartition{r.Topic, r.Partition}
-		i, known := index[at]
-		if !known {
-			i = len(steps)
-			index[at], steps = i, append(steps, step{topicPartition: at, from: f.positions[at].Next})
-		}
-		steps[i].to, steps[i].seen = r.Offset+1, r.Timestamp
+	if len(records) > 0 {
+		f.health.Records.Add(float64(len(records)))
+		f.health.Rows.Add(float64(rows))
+		f.health.Written.SetToCurrentTime()
 	}
-	return steps
+	return nil
 }
 
 // sweep deletes the stale rows of every partition that has been fully reread.
@@ -312,44 +311,4 @@ func (f *follower) expire(ctx context.Context, partitions []sink.Partition) erro
 		}
 	}
 	return nil
-}
-
-// check updates the lag metric and the positions of caught-up partitions. It returns errChanged if topics or metrics
-// have changed, so that follow is restarted.
-func (f *follower) check(ctx context.Context, adm *kadm.Client) error {
-	now := time.Now()
-	current, err := f.partitions(ctx, adm)
-	if err != nil {
-		return err
-	}
-	content, err := f.rows.Fingerprint()
-	if err != nil {
-		return err
-	}
-	same := slices.EqualFunc(current, f.known, func(a, b sink.Partition) bool {
-		return a.Topic == b.Topic && a.Partition == b.Partition && a.TopicID == b.TopicID
-	})
-	if !same || f.cfg.Metrics.Load() != f.set || content != f.content {
-		return errChanged
-	}
-	behind := int64(0)
-	var complete []step
-	for _, p := range current {
-		at := topicPartition{p.Topic, p.Partition}
-		lag := p.End - f.positions[at].Next
-		if behind += max(lag, 0); lag <= 0 {
-			complete = append(complete, step{at, f.positions[at].Next, f.positions[at].Next, now})
-		}
-	}
-	f.health.Lag.Set(float64(behind))
-	if now.Sub(f.seenAt) < time.Minute { // once a minute is often enough for delete.retention.ms
-		return withTimeout(ctx, connectTimeout, f.conn.Ping)
-	}
-	f.seenAt = now
-	if err := f.expire(ctx, current); err != nil {
-		return err
-	}
-	return withTimeout(ctx, writeTimeout, func(ctx context.Context) error {
-		return pgx.BeginFunc(ctx, f.conn, func(tx pgx.Tx) error { return move(ctx, tx, complete) })
-	})
 }

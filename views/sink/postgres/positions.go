@@ -76,16 +76,13 @@ func move(ctx context.Context, tx pgx.Tx, steps []step) error {
 	return err
 }
 
-// begin stores the starting positions of partitions that are new or about to be reread.
-func begin(ctx context.Context, conn *pgx.Conn, all []sink.Position) error {
+// begin stores the starting position of a partition that is new or about to be reread.
+func begin(ctx context.Context, conn *pgx.Conn, p sink.Position) error {
 	return withTimeout(ctx, writeTimeout, func(ctx context.Context) error {
-		batch := &pgx.Batch{}
-		for _, p := range all {
-			batch.Queue(`INSERT INTO weir_positions VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9)
-				ON CONFLICT (topic, partition) DO UPDATE SET topic_id = $3, content = $4, next_offset = $5, generation = $6,
-				refilling = $7, refill_to = $8, seen_at = $9`,
-				p.Topic, p.Partition, p.TopicID, p.Content, p.Next, p.Generation, p.Refilling, p.RefillTo, p.SeenAt)
-		}
-		return conn.SendBatch(ctx, batch).Close()
+		_, err := conn.Exec(ctx, `INSERT INTO weir_positions VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9)
+			ON CONFLICT (topic, partition) DO UPDATE SET topic_id = $3, content = $4, next_offset = $5, generation = $6,
+			refilling = $7, refill_to = $8, seen_at = $9`,
+			p.Topic, p.Partition, p.TopicID, p.Content, p.Next, p.Generation, p.Refilling, p.RefillTo, p.SeenAt)
+		return err
 	})
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"weir/internal/support/changelog"
 	"weir/topology"
 	"weir/topology/client"
 	"weir/topology/metric"
@@ -55,7 +56,7 @@ func (s *Sink) Run(ctx context.Context) error {
 		if ctx.Err() != nil {
 			return nil
 		}
-		if errors.Is(err, errChanged) {
+		if errors.Is(err, changelog.ErrChanged) {
 			s.log.Info("topics or metrics changed; restarting sink")
 			continue
 		}

@@ -119,8 +119,8 @@ func TestUpgradeAddsEarlierOrdersAndHashesAddresses(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, p := range partitions {
-		if err := begin(t.Context(), db, []sink.Position{{Topic: p.Topic, Partition: p.Partition, TopicID: p.TopicID,
-			Content: "1", Next: p.End, Generation: 1, SeenAt: time.Now()}}); err != nil {
+		if err := begin(t.Context(), db, sink.Position{Topic: p.Topic, Partition: p.Partition, TopicID: p.TopicID,
+			Content: "1", Next: p.End, Generation: 1, SeenAt: time.Now()}); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -1,0 +1,159 @@
+package changelog
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"weir/internal/dev/testkit/sinktest"
+	"weir/topology"
+	"weir/views/sink"
+)
+
+// memory is a store that keeps the keys that it has read.
+type memory struct {
+	list     func(context.Context) ([]sink.Partition, error)
+	onStore  func() error
+	reasons  []string // of restarts, without those of new partitions
+	batch    []string
+	stored   []string
+	capacity int
+}
+
+func (m *memory) Partitions(ctx context.Context) ([]sink.Partition, error) { return m.list(ctx) }
+
+func (m *memory) Restart(_ context.Context, _ *Position, why string) error {
+	if why != "" {
+		m.reasons = append(m.reasons, why)
+	}
+	return nil
+}
+
+func (m *memory) Add(r *kgo.Record) bool {
+	m.batch = append(m.batch, string(r.Key))
+	return len(m.batch) == m.capacity
+}
+
+func (m *memory) Store(context.Context) error {
+	m.stored, m.batch = append(m.stored, m.batch...), nil
+	if m.onStore == nil {
+		return nil
+	}
+	return m.onStore()
+}
+
+func TestAPartitionIsRereadOnlyIfItCannotContinue(t *testing.T) {
+	const day = 24 * time.Hour
+	all := []Gaps{AssumeGaps, FindGaps, IgnoreGaps}
+	for _, c := range []struct {
+		name, id   string
+		start, end int64
+		down       time.Duration
+		rereads    []Gaps
+	}{
+		{"a short stop", "a", 0, 200, time.Hour, nil},
+		{"a quiet weekend", "a", 0, 100, 3 * day, nil},
+		{"a weekend without compaction", "a", 0, 200, 3 * day, all[:1]},
+		{"compacted, with tombstones kept", "a", 150, 200, time.Hour, all[:1]},
+		{"compacted after tombstones expired", "a", 150, 200, day, all[:2]},
+		{"a new topic", "b", 0, 200, 0, all},
+		{"a shorter log", "a", 0, 50, 0, all},
+	} {
+		for _, gaps := range all {
+			is := sink.Partition{TopicID: c.id, Start: c.start, End: c.end, Tombstones: day}
+			m := &memory{list: func(context.Context) ([]sink.Partition, error) { return []sink.Partition{is}, nil }}
+			p := &Position{Partition: sink.Partition{TopicID: "a"}, Next: 100, SeenAt: time.Now().Add(-c.down)}
+			err := New(Config{Gaps: gaps}, m, []*Position{p}).Check(t.Context())
+			rereads, next := slices.Contains(c.rereads, gaps), max(100, c.start)
+			if rereads {
+				next = c.start
+			}
+			if err != nil || rereads != (len(m.reasons) == 1) || p.Next != next {
+				t.Errorf("%s, gaps %d: continues at %d, with the reasons %q and the error %v", c.name, gaps, p.Next,
+					m.reasons, err)
+			}
+		}
+	}
+}
+
+func TestAGapAmongRecordsLosesOnlyAStoreThatWasAway(t *testing.T) {
+	for _, c := range []struct {
+		next int64
+		down time.Duration
+		want error
+	}{{5, time.Minute, nil}, {5, 2 * time.Hour, ErrChanged}, {0, 2 * time.Hour, nil}} {
+		p := &Position{Partition: sink.Partition{Tombstones: time.Hour}, Next: c.next, SeenAt: time.Now().Add(-c.down)}
+		f := New(Config{Gaps: FindGaps}, new(memory), []*Position{p})
+		if err := f.Take(t.Context(), slices.Values([]*kgo.Record{{Offset: 7}, {Offset: 9}})); !errors.Is(err, c.want) {
+			t.Errorf("%+v: got %v", c, err)
+		}
+	}
+}
+
+var errEnough = errors.New("the test has what it waits for")
+
+// orders is a table of orders, and the positions of a store that follows it.
+type orders struct {
+	*sinktest.Tables
+	t         *testing.T
+	positions []*Position
+}
+
+func (o *orders) put(keys ...string) {
+	for _, key := range keys {
+		o.Write(topology.TableOrders, 0, key, sinktest.Order("ann", time.Now(), 100))
+	}
+}
+
+// follow runs a new follower until it has caught up or failed. It calls meanwhile once, when it has first caught up.
+func (o *orders) follow(meanwhile func()) (*memory, error) {
+	ctx, cancel := context.WithTimeout(o.t.Context(), time.Minute)
+	defer cancel()
+	m := &memory{capacity: 2, list: func(ctx context.Context) ([]sink.Partition, error) {
+		return sink.Partitions(kadm.WithAuthorizedOps(ctx), o.Admin, []string{topology.TableOrders})
+	}}
+	f := New(Config{Kafka: o.Kafka, CheckEvery: 50 * time.Millisecond}, m, o.positions)
+	hasCalled := false
+	m.onStore = func() error {
+		if o.positions = f.Positions; f.Lag() == 0 && meanwhile == nil {
+			return errEnough
+		} else if f.Lag() == 0 && !hasCalled {
+			hasCalled = true
+			meanwhile()
+		}
+		return nil
+	}
+	return m, f.Run(ctx)
+}
+
+func TestFollowingThroughRestartsARestoreAndANewTopic(t *testing.T) {
+	o := &orders{Tables: sinktest.New(t), t: t}
+	expect := func(when string, meanwhile func(), want error, keys string, reasons ...string) {
+		t.Helper()
+		m, err := o.follow(meanwhile)
+		if !errors.Is(err, want) || strings.Join(m.stored, " ") != keys || !slices.Equal(m.reasons, reasons) {
+			t.Fatalf("%s: stored %q, with the reasons %q and the error %v", when, m.stored, m.reasons, err)
+		}
+	}
+	o.put("a", "b", "c")
+	expect("at first", nil, errEnough, "a b c")
+	o.put("d")
+	expect("after a restart", nil, errEnough, "d")
+
+	o.put("e")
+	o.positions[0].LastAt++
+	expect("after a restore that kept the topic's id", nil, ErrChanged, "", Truncated)
+
+	o.positions = nil
+	expect("when the topic is deleted", func() {
+		if _, err := o.Admin.DeleteTopic(t.Context(), topology.TableOrders); err != nil {
+			t.Error(err)
+		}
+	}, ErrChanged, "a b c d e")
+}

@@ -1,0 +1,140 @@
+package changelog
+
+import (
+	"cmp"
+	"context"
+	"math"
+	"slices"
+	"time"
+
+	"weir/views/sink"
+)
+
+// Truncated is the reason for reading a partition again that no longer has the records that were stored.
+const Truncated = "the topic was truncated, or restored from a backup"
+
+// minTombstones is the shortest delete.retention.ms that is taken into account. Stores save an idle position only about
+// once a minute, so with less, every restart would look like a long absence.
+const minTombstones = 150 * time.Second
+
+// Position is a store's progress in one partition. The store of facts saves it as JSON.
+type Position struct {
+	sink.Partition
+	Next   int64     // the offset to read next
+	SeenAt time.Time // no tombstone that is older than this is unread
+	LastAt int64     `json:"-"` // the timestamp of the record before Next, in Unix milliseconds; 0 if unknown
+}
+
+// Find returns the position in a partition, or nil.
+func Find(positions []*Position, topic string, partition int32) *Position {
+	for _, p := range positions {
+		if p.Partition.Partition == partition && p.Topic == topic {
+			return p
+		}
+	}
+	return nil
+}
+
+// Gaps says when a store reads a partition again because it may have missed deletions.
+type Gaps int
+
+const (
+	// AssumeGaps rereads after any absence in which Kafka could have removed a tombstone. It suits stores that keep
+	// answering from their old rows meanwhile.
+	AssumeGaps Gaps = iota
+	// FindGaps rereads after such an absence only if offsets are really missing. The start of a log counts as a gap like
+	// any other, because the embedded broker compacts by copying records to the end.
+	FindGaps
+	// IgnoreGaps is for a store that expires its rows by itself.
+	IgnoreGaps
+)
+
+// whyLost returns the reason why a position can't continue in the partition as it is now, or "".
+func (g Gaps) whyLost(p *Position, is sink.Partition, now time.Time) string {
+	is.Tombstones = max(is.Tombstones, minTombstones)
+	if g != AssumeGaps {
+		is.Start, is.Tombstones = 0, math.MaxInt64
+	}
+	_, why := sink.Continue(&sink.Position{TopicID: p.TopicID, Next: p.Next, SeenAt: p.SeenAt}, is, "", now)
+	return why
+}
+
+// skip moves a position past offsets without records. If a deletion may have been among them, it returns that reason
+// instead.
+func (g Gaps) skip(p *Position, to int64, now time.Time) (why string) {
+	if g == FindGaps && p.Next == 0 { // no row is stored that a tombstone could delete
+		p.SeenAt = now
+	} else if g == FindGaps {
+		why = AssumeGaps.whyLost(p, sink.Partition{TopicID: p.TopicID, End: to, Tombstones: p.Tombstones}, now)
+	}
+	if why == "" {
+		p.Next, p.LastAt = to, 0
+	}
+	return why
+}
+
+// Check compares the positions with the topics as they are now, and finds their ends. The first check restarts the
+// partitions that are new or can't continue. A later one returns ErrChanged for them.
+func (f *Follower) Check(ctx context.Context) error {
+	now, isFirst := time.Now().Round(0), f.checkedAt.IsZero() // the monotonic clock stops while the machine sleeps
+	partitions, err := f.to.Partitions(ctx)
+	if err != nil {
+		return err
+	}
+	isSame := func(p *Position, is sink.Partition) bool {
+		return p.Topic == is.Topic && p.Partition.Partition == is.Partition && p.TopicID == is.TopicID
+	}
+	if !isFirst && !slices.EqualFunc(f.Positions, partitions, isSame) {
+		return ErrChanged
+	}
+	matched := make([]*Position, len(partitions))
+	for i, is := range partitions {
+		if matched[i], err = f.match(ctx, is, now); err != nil {
+			return err
+		}
+	}
+	for _, p := range f.Positions {
+		if !slices.Contains(matched, p) {
+			if err := f.to.Restart(ctx, p, "the partition no longer exists, or can't be read"); err != nil {
+				return err
+			}
+		}
+	}
+	f.Positions, f.checkedAt = matched, now
+	f.StoreWithin(0)
+	return nil
+}
+
+// match returns the position in a partition, brought up to date.
+func (f *Follower) match(ctx context.Context, is sink.Partition, now time.Time) (*Position, error) {
+	p, why := Find(f.Positions, is.Topic, is.Partition), ""
+	isNew := p == nil
+	if isNew {
+		p = new(Position)
+	} else {
+		why = f.cfg.Gaps.whyLost(p, is, now)
+	}
+	if p.Partition = is; !isNew && why == "" && p.Next < is.Start {
+		why = f.cfg.Gaps.skip(p, is.Start, now)
+		f.Disconnect()
+	}
+	if why != "" && !f.checkedAt.IsZero() {
+		return nil, f.lose(ctx, p, why)
+	}
+	if isNew || why != "" {
+		if err := f.to.Restart(ctx, p, why); err != nil {
+			return nil, err
+		}
+		*p = Position{Partition: is, Next: is.Start, SeenAt: now}
+	}
+	if p.Next >= is.End {
+		p.SeenAt = now
+	}
+	return p, nil
+}
+
+// lose restarts a partition while it is being followed. That ends the follower, because the batch may have some of the
+// partition's old records.
+func (f *Follower) lose(ctx context.Context, p *Position, why string) error {
+	return cmp.Or(f.to.Restart(ctx, p, why), ErrChanged)
+}
