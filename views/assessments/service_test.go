@@ -246,3 +246,21 @@ func valueOf(c prometheus.Counter) float64 {
 	_ = c.Write(&m) // a counter never fails
 	return m.GetCounter().GetValue()
 }
+
+func TestARestartKeepsTheCopyThatIsBehind(t *testing.T) {
+	t.Parallel()
+	kafka, dir := newCluster(t), t.TempDir()
+	first, second := newServer(t, kafka, dir).start(t), newServer(t, kafka, t.TempDir()).start(t)
+	second.Record(answer("a", "o-1", time.Now(), assessment.Approve), nil)
+	first.awaitCounts(t, 1, 0)
+	first.stop()
+	second.Record(answer("b", "o-1", time.Now(), assessment.Approve), nil)
+	second.awaitCounts(t, 2, 0)
+
+	var read atomic.Int32
+	first = newServer(t, kafka, dir)
+	first.cfg.Answered = func(string) { read.Add(1) }
+	if first.start(t).awaitCounts(t, 2, 0); read.Load() != 1 {
+		t.Errorf("read %d records, and only one was new", read.Load())
+	}
+}

@@ -3,16 +3,20 @@ package changelog
 import (
 	"context"
 	"errors"
+	"math"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"weir/internal/dev/testkit/sinktest"
 	"weir/topology"
+	"weir/topology/client"
 	"weir/views/sink"
 )
 
@@ -62,6 +66,7 @@ func TestAPartitionIsRereadOnlyIfItCannotContinue(t *testing.T) {
 		{"a weekend without compaction", "a", 0, 200, 3 * day, all[:1]},
 		{"compacted, with tombstones kept", "a", 150, 200, time.Hour, all[:1]},
 		{"compacted after tombstones expired", "a", 150, 200, day, all[:2]},
+		{"a store that doesn't save the time", "a", 0, 200, math.MaxInt64, all[:1]},
 		{"a new topic", "b", 0, 200, 0, all},
 		{"a shorter log", "a", 0, 50, 0, all},
 	} {
@@ -156,4 +161,48 @@ func TestFollowingThroughRestartsARestoreAndANewTopic(t *testing.T) {
 			t.Error(err)
 		}
 	}, ErrChanged, "a b c d e")
+}
+
+func TestARoundEndsAlthoughItsLastRecordsWereCompactedAway(t *testing.T) {
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	cluster, err := kfake.NewCluster(kfake.NumBrokers(1))
+	must(err)
+	defer cluster.Close()
+	kafka := client.Config{Brokers: cluster.ListenAddrs()}
+	cl, err := kafka.Client(kgo.DefaultProduceTopic("table"), kgo.TransactionalID("writer"))
+	must(err)
+	defer cl.Close()
+	admin := kadm.NewClient(cl)
+	_, err = admin.CreateTopic(t.Context(), 1, 1, nil, "table")
+	must(err)
+	must(cl.BeginTransaction())
+	must(cl.ProduceSync(t.Context(), kgo.KeyStringRecord("a", "1")).FirstErr())
+	must(cl.EndTransaction(t.Context(), kgo.TryCommit))
+
+	// From here on, the broker answers as Kafka does once compaction has removed both the record and the marker.
+	cluster.ControlKey(kmsg.Fetch.Int16(), func(r kmsg.Request) (kmsg.Response, error, bool) {
+		cluster.KeepControl()
+		request, response := r.(*kmsg.FetchRequest), r.ResponseKind().(*kmsg.FetchResponse)
+		for _, topic := range request.Topics {
+			empty := kmsg.NewFetchResponseTopicPartition()
+			empty.HighWatermark, empty.LastStableOffset = 2, 2
+			response.Topics = append(response.Topics, kmsg.FetchResponseTopic{Topic: topic.Topic, TopicID: topic.TopicID,
+				Partitions: []kmsg.FetchResponseTopicPartition{empty}})
+		}
+		return response, nil, true
+	})
+	m := &memory{list: func(ctx context.Context) ([]sink.Partition, error) {
+		return sink.Partitions(ctx, admin, []string{"table"})
+	}}
+	f := New(Config{Kafka: kafka, Gaps: FindGaps}, m, nil)
+	defer f.Disconnect()
+	must(f.Check(t.Context()))
+	if must(f.CatchUp(t.Context())); f.Positions[0].Next != 2 || f.Lag() != 0 || len(m.reasons) > 0 {
+		t.Errorf("stopped at %+v, with the reasons %q", f.Positions[0], m.reasons)
+	}
 }

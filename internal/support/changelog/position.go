@@ -3,7 +3,6 @@ package changelog
 import (
 	"cmp"
 	"context"
-	"math"
 	"slices"
 	"time"
 
@@ -52,10 +51,11 @@ const (
 // whyLost returns the reason why a position can't continue in the partition as it is now, or "".
 func (g Gaps) whyLost(p *Position, is sink.Partition, now time.Time) string {
 	is.Tombstones = max(is.Tombstones, minTombstones)
-	if g != AssumeGaps {
-		is.Start, is.Tombstones = 0, math.MaxInt64
+	was := sink.Position{TopicID: p.TopicID, Next: p.Next, SeenAt: p.SeenAt}
+	if g != AssumeGaps { // only another topic or a shorter log counts
+		is.Start, was.SeenAt = 0, now
 	}
-	_, why := sink.Continue(&sink.Position{TopicID: p.TopicID, Next: p.Next, SeenAt: p.SeenAt}, is, "", now)
+	_, why := sink.Continue(&was, is, "", now)
 	return why
 }
 
