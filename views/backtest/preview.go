@@ -46,9 +46,12 @@ type PreviewStep struct {
 // PreviewOrders counts orders, each once.
 type PreviewOrders struct {
 	Orders   int64    `json:"orders"`
-	Amount   int64    `json:"amount,string" doc:"sum of their totals in minor units"`
+	Amount   int64    `json:"amount,string" doc:"sum of their totals in minor units, except for orders whose payments were all declined"`
 	LeftOut  int64    `json:"left_out" doc:"orders that aren't in the amount because they have no total or exchange rate"`
 	Examples []string `json:"examples,omitempty" doc:"up to five order ids"`
+
+	Total        int64 `json:"total,string" doc:"like amount, but includes orders whose payments were all declined"`
+	TotalLeftOut int64 `json:"total_left_out" doc:"like left_out, but for total"`
 }
 
 // previewOrder is what a preview needs of an order.
@@ -56,13 +59,19 @@ type previewOrder struct {
 	id, buyer   string
 	amount      int64
 	hasAmount   bool
+	isDeclined  bool // all its payments were declined
 	fraud, good bool
 }
 
 func (t *PreviewOrders) add(o previewOrder) {
 	t.Orders++
-	if t.Amount += o.amount; !o.hasAmount {
-		t.LeftOut++
+	if t.Total += o.amount; !o.hasAmount {
+		t.TotalLeftOut++
+	}
+	if !o.isDeclined {
+		if t.Amount += o.amount; !o.hasAmount {
+			t.LeftOut++
+		}
 	}
 	// Keeping the smallest ids makes the examples independent of the order of the rows.
 	if i, _ := slices.BinarySearch(t.Examples, o.id); i < maxSamples {
@@ -73,14 +82,22 @@ func (t *PreviewOrders) add(o previewOrder) {
 // describe classifies an order and converts its total. An analyst's decision overrides the order's own events, except
 // that a report of fraud always counts.
 func (s *Sweep) describe(id string, row *table.Order, label outcome.Kind) previewOrder {
-	var returned bool
+	var declined, approved, returned bool
 	for _, e := range row.Entries {
-		if t := event.Type(e.Type); !e.Undone && (t == event.PaymentRefunded || t == event.PaymentDisputed) {
+		if e.Undone {
+			continue
+		}
+		switch event.Type(e.Type) {
+		case event.PaymentFailed:
+			declined = true
+		case event.PaymentAuthorized, event.PaymentCaptured:
+			approved = true
+		case event.PaymentRefunded, event.PaymentDisputed:
 			returned = true
 		}
 	}
 	decision := s.Decisions[id]
-	o := previewOrder{id: id, buyer: cmp.Or(row.CustomerId, row.EmailHash, id)}
+	o := previewOrder{id: id, buyer: cmp.Or(row.CustomerId, row.EmailHash, id), isDeclined: declined && !approved}
 	o.fraud = decision == Fraud || label == outcome.Fraud
 	isKept := decision != Undecided && row.DeliveredAtMs != 0 && !returned
 	o.good = !o.fraud && (decision == NotFraud || label == outcome.Good || isKept)

@@ -120,25 +120,34 @@ func TestAPreviewClassifiesEachOrderOnce(t *testing.T) {
 		12:00 shipment.delivered kept
 		12:00 shipment.delivered open`).Preview
 	want := []PreviewStep{{
-		Fraud:   PreviewOrders{3, 7_00, 0, []string{"confirmed", "declined", "disputed"}},
-		Good:    PreviewOrders{2, 16_00, 1, []string{"cleared", "kept"}},
-		Unknown: PreviewOrders{2, 72_00, 0, []string{"lost", "open"}},
-		Missed:  PreviewOrders{1, 128_00, 0, []string{"missed"}},
-		Added:   PreviewOrders{3, 12_00, 1, []string{"disputed", "kept", "lost"}},
-		Case:    PreviewOrders{1, 64_00, 0, []string{"open"}}, GoodCustomers: 1, NewFraud: 1, PerDay: 7.0 / 4}}
+		Fraud:   PreviewOrders{3, 5_00, 0, []string{"confirmed", "declined", "disputed"}, 7_00, 0},
+		Good:    PreviewOrders{2, 16_00, 1, []string{"cleared", "kept"}, 16_00, 1},
+		Unknown: PreviewOrders{2, 72_00, 0, []string{"lost", "open"}, 72_00, 0},
+		Missed:  PreviewOrders{1, 128_00, 0, []string{"missed"}, 128_00, 0},
+		Added:   PreviewOrders{3, 12_00, 1, []string{"disputed", "kept", "lost"}, 12_00, 1},
+		Case:    PreviewOrders{1, 64_00, 0, []string{"open"}, 64_00, 0}, GoodCustomers: 1, NewFraud: 1, PerDay: 7.0 / 4}}
 	if !reflect.DeepEqual(p.Steps, want) || p.Days != 4 || p.Orders != 8 || p.CaseOrders != 2 {
 		t.Errorf("got %+v\nwant %+v", p, want)
 	}
 }
 
-func TestAPreviewsAmountCoversEveryOrderThatItCounts(t *testing.T) {
+func TestAPreviewsTotalCoversEveryOrderThatItCounts(t *testing.T) {
 	p := runLines(t, Options{}, newTestSweep(t, ruleWith(`channel == "web"`)), `
 		10:00 order.created paid channel=web total=600.00 EUR
 		10:00 payment.captured paid amount=600.00 EUR
 		10:00 order.created declined channel=web total=700.00 EUR
 		10:00 payment.failed declined amount=700.00 EUR`).Preview
-	if got := p.Steps[0].Unknown; got.Orders != 2 || got.Amount != 1300_00 || got.LeftOut != 0 {
+	if got := p.Steps[0].Unknown; got.Orders != 2 || got.Total != 1300_00 || got.TotalLeftOut != 0 {
 		t.Errorf("got %+v, want 2 orders of 1,300.00", got)
+	}
+}
+
+func TestADeclinedOrderWithoutARateIsLeftOutOfTheTotalOnly(t *testing.T) {
+	p := runLines(t, Options{}, newTestSweep(t, ruleWith(`channel == "web"`)), `
+		10:00 order.created declined channel=web total=700.00 USD
+		10:00 payment.failed declined amount=700.00 USD`).Preview
+	if got := p.Steps[0].Unknown; got.Orders != 1 || got.LeftOut != 0 || got.TotalLeftOut != 1 {
+		t.Errorf("got %+v", got)
 	}
 }
 

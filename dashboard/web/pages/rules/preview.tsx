@@ -44,9 +44,10 @@ function Results({
   hasCase: boolean
 }) {
   const money = (o: api.PreviewOrders) =>
-    o.orders > 0 && o.left_out === o.orders ? 'amount unknown' : exact({ ...r, amount: o.amount })
+    o.orders > 0 && o.total_left_out === o.orders ? 'amount unknown' : exact({ ...r, amount: o.total })
   const worth = (o: api.PreviewOrders) =>
-    money(o) + (o.left_out > 0 && o.left_out < o.orders ? ` and ${number(o.left_out)} of unknown value` : '')
+    money(o) +
+    (o.total_left_out > 0 && o.total_left_out < o.orders ? ` and ${number(o.total_left_out)} of unknown value` : '')
   const matched = step.fraud.orders + step.good.orders + step.unknown.orders
   const isWorthIt = step.new_fraud > 0 && step.new_fraud >= step.good_customers
   const date = (time: string) => day(Date.parse(time))
