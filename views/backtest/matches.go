@@ -18,7 +18,8 @@ import (
 const maxMatches = 500_000
 
 // matches replaces the alerts group in a preview. It joins the parts of each hit in the same way, but remembers every
-// hit's order, whereas an alert keeps only some of its hits.
+// hit's order, whereas an alert keeps only some of its hits. It can't be replaced by hits, which listens to the real
+// group: with a copy of the rule for each step, that group makes a preview four to six times slower.
 type matches struct {
 	steps  map[string]int // by rule id
 	all    map[matchKey]match

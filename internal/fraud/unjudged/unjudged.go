@@ -1,5 +1,6 @@
 // Package unjudged works out why fraud rules don't judge fresh events. The status and weir doctor gather the facts in
-// different ways, and share the conclusions and their wording.
+// different ways, and share the conclusions and their wording. The status asks its server's copies of the tables,
+// and the doctor reads Kafka, because it must work while no view server runs.
 package unjudged
 
 import (
