@@ -38,10 +38,11 @@ type form struct {
 
 // catalogue is all names that can be asked for. It does not change.
 type catalogue struct {
-	of     *metric.Set
-	forms  []*form // by name
-	byName map[string]*form
-	left   []string // names that two forms wanted; the metric declared later went without
+	of      *metric.Set
+	metrics *query.Catalogue // of that set
+	forms   []*form          // by name
+	byName  map[string]*form
+	left    []string // names that two forms wanted; the metric declared later went without
 }
 
 const (
@@ -69,7 +70,7 @@ func (s *server) names() *catalogue {
 }
 
 func newCatalogue(metrics *query.Catalogue, alerts, figures bool) *catalogue {
-	c := &catalogue{of: metrics.Set(), byName: map[string]*form{}}
+	c := &catalogue{of: metrics.Set(), metrics: metrics, byName: map[string]*form{}}
 	names := metrics.Names()
 	for _, name := range names { // the values first, so that no suffix takes another metric's name
 		c.add(valueForm(metrics.Get(name)))

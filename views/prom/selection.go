@@ -55,8 +55,9 @@ func (c *catalogue) resolve(matchers []*labels.Matcher, allWindows bool) (out []
 	named := false
 	for _, f := range c.named(matchers) {
 		named = true
-		hadRows := !f.fromFacts
-		f = f.withFields(matchers)
+		wider := f.withFields(c.metrics, matchers)
+		rowsLackLabels := !f.fromFacts && wider != f
+		f = wider
 		s, note, err := f.selection(matchers)
 		if err != nil {
 			return nil, nil, err
@@ -78,7 +79,7 @@ func (c *catalogue) resolve(matchers []*labels.Matcher, allWindows bool) (out []
 			})
 			switch {
 			case !fits || !asked && !allWindows && i > 0:
-			case hadRows && f.fromFacts && (w.Kind != window.Tumbling || f.part == theSeconds):
+			case rowsLackLabels && (w.Kind != window.Tumbling || f.part == theSeconds):
 				notes = append(notes, fmt.Sprintf("window %s of %s has only the labels that its metric declares",
 					w.Name, f.name))
 			default:
