@@ -134,11 +134,13 @@ func (s *Routes) answerMetric(ctx context.Context, in *metricInput) (*metricOutp
 	}
 	auto := *in
 	auto.Source = figures.Auto
-	if s.Facts != nil && figures.SourceOf(s.Catalogue, in.Name, in.By, in.Where) == figures.Facts {
-		return s.queryFigure(ctx, &auto)
-	}
-	q, err := s.Catalogue.Parse(in.Name, in.params())
+	params := in.params()
+	q, err := s.Catalogue.Parse(in.Name, params)
 	if err != nil {
+		// SourceOf parses the request again, and never chooses the facts for one that the stream accepts.
+		if s.Facts != nil && figures.SourceOf(s.Catalogue, in.Name, in.By, in.Where) == figures.Facts {
+			return s.queryFigure(ctx, &auto)
+		}
 		return nil, s.Problem(err)
 	}
 	if err := s.MayQuery(ctx, q.Def); err != nil {
@@ -151,7 +153,7 @@ func (s *Routes) answerMetric(ctx context.Context, in *metricInput) (*metricOutp
 	answer, err := s.recent.get(q, s.Catalogue.CurrentShop(), progress,
 		func() (*query.Answer, error) { return query.Run(q, s.Metrics, s.Now()) })
 	if err == nil && in.Normal && s.Ranges != nil {
-		answer, err = s.Ranges.Annotate(s.Metrics, q, in.params(), answer, s.Now())
+		answer, err = s.Ranges.Annotate(s.Metrics, q, params, answer, s.Now())
 	}
 	if err != nil {
 		return nil, s.Problem(err)
@@ -165,7 +167,7 @@ func (s *Routes) answerMetric(ctx context.Context, in *metricInput) (*metricOutp
 		answer = s.withExactTops(ctx, in, answer)
 	}
 	sources := figures.Sources{Catalogue: s.Catalogue, Progress: progress, Now: s.Now(), Unchecked: s.unchecked()}
-	req := figures.Request{Name: in.Name, Params: in.params()}
+	req := figures.Request{Name: in.Name, Params: params}
 	return &metricOutput{sources.WarnOfPeriod(req, sources.WarnOf(req, answer))}, nil
 }
 
