@@ -13,6 +13,7 @@ import (
 	"weir/topology/client"
 	"weir/topology/enrich"
 	"weir/topology/event"
+	"weir/topology/event/provider"
 	"weir/topology/registry"
 	"weir/topology/sheet/join"
 	"weir/views/sink"
@@ -169,6 +170,8 @@ type Providers struct {
 	TestOrders            bool     `yaml:"test_orders"`
 	// Stored is nil in a command that doesn't follow the dashboard's settings.
 	Stored StoredSecrets `yaml:"-"`
+	// Meanings returns what admins have said that their shops' own statuses mean. It is nil whenever Stored is.
+	Meanings func() provider.Meanings `yaml:"-"`
 }
 
 // Sink is where weir sink writes orders, metrics, alerts and decisions.

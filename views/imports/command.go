@@ -57,47 +57,47 @@ func (c *Command) Run(ctx context.Context, paths []string) error {
 				return Advise(to.URL, err)
 			}
 			send := func(u *Understanding) error { return c.send(ctx, u, to) }
-			return Advise(to.URL, c.prepare(ctx, paths, files, to, send))
+			return Advise(to.URL, c.prepare(ctx, paths, files, newTarget(to), send))
 		})
 	}
 	if c.IsDryRun {
 		preview := func(u *Understanding) error { return c.finish(u, u.Preview, "") }
 		return c.prepare(ctx, paths, files, c.reachable(ctx), preview)
 	}
-	return c.prepare(ctx, paths, files, nil, func(u *Understanding) error {
+	return c.prepare(ctx, paths, files, target{}, func(u *Understanding) error {
 		return c.Connect(ctx, func(ctx context.Context, to *Remote) error { return Advise(to.URL, c.send(ctx, u, to)) })
 	})
 }
 
-// reachable returns the running weir if it answers at once, and otherwise nil.
-func (c *Command) reachable(ctx context.Context) Destination {
+// reachable returns the running weir if it answers at once, and otherwise the zero target.
+func (c *Command) reachable(ctx context.Context) target {
 	if c.Running == nil {
-		return nil
+		return target{}
 	}
 	to := c.Running(ctx)
 	if to == nil {
-		return nil
+		return target{}
 	}
 	to.isHasty = true
 	soon, cancel := context.WithTimeout(ctx, dryRunWithin)
 	defer cancel()
-	_, err := consult(soon, to)
+	_, err := consult(soon, newTarget(to))
 	if err == nil {
 		_, err = to.Totals(soon, []string{"-"}) // it fails while the orders are being recovered
 	}
 	if err != nil {
 		fmt.Fprintf(c.Meter.out, "The files aren't compared with %s: %v\n", to.URL, err)
-		return nil
+		return target{}
 	}
-	return to
+	return newTarget(to)
 }
 
-// prepare understands the files and prints the result. If they can be sent, it calls next. The destination may be nil.
-func (c *Command) prepare(ctx context.Context, paths []string, files []File, to Destination,
+// prepare understands the files and prints the result. If they can be sent, it calls next. The target may be zero.
+func (c *Command) prepare(ctx context.Context, paths []string, files []File, to target,
 	next func(*Understanding) error,
 ) error {
 	o := c.Options
-	o.To = to
+	o.To, o.target = nil, to
 	u, err := c.interview(ctx, files, o)
 	if err != nil {
 		return err
@@ -142,7 +142,7 @@ func (c *Command) printOutlook(u *Understanding) (err error) {
 }
 
 func (c *Command) send(ctx context.Context, u *Understanding, to *Remote) error {
-	im := newImporting(u, to, c.Meter.show)
+	im := newImporting(u, newTarget(to), c.Meter.show)
 	if isFirstLook := u.plan == nil; isFirstLook || u.isConfirmed { // the user may have taken a while
 		if err := im.replan(ctx); err != nil {
 			return err

@@ -24,6 +24,22 @@ type Destination interface {
 	Metric(ctx context.Context, name string, params url.Values) (*query.Answer, error)
 }
 
+// target is a Destination with its optional parts, which may be nil. The zero value means that there is no weir.
+type target struct {
+	Destination
+	matcher  Matcher
+	register Register
+}
+
+// newTarget returns the target for a destination that has all parts, so that losing one is a compile error.
+func newTarget(to interface {
+	Destination
+	Matcher
+	Register
+}) target {
+	return target{to, to, to}
+}
+
 // MaxIDs is the maximum number of orders in one call of Destination.Totals.
 const MaxIDs = 2000
 

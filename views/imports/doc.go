@@ -31,6 +31,7 @@
 //	command.go        the steps of weir import
 //	terminal.go       asks the questions, has guesses confirmed, and shows progress
 //	destination.go    what an import needs from weir
+//	adapter.go        finds the optional parts of another program's destination
 //	remote.go         a destination over HTTP
 //	uploads.go        keeps the files from the dashboard, and imports them in the background
 //	folder.go         finds a running weir, and keeps imported and invented events in separate data folders

@@ -41,13 +41,12 @@ var changeTexts = map[string]string{
 }
 
 // look works out what the import would change. It changes nothing.
-func (u *Understanding) look(ctx context.Context, to Destination, past *past) (*plan, error) {
+func (u *Understanding) look(ctx context.Context, to target, past *past) (*plan, error) {
 	p := newPlan(u, past)
-	matcher, ok := to.(Matcher)
-	if !ok || !past.status.KeepsImports {
+	if to.matcher == nil || !past.status.KeepsImports {
 		return p, nil
 	}
-	l := &lookout{Understanding: u, plan: p, matcher: matcher, findings: map[string]*finding{}}
+	l := &lookout{Understanding: u, plan: p, matcher: to.matcher, findings: map[string]*finding{}}
 	p.outlook = &Outlook{Changes: []Reason{}, Conflicts: []Reason{}, Replaces: append([]string{}, p.replaced...),
 		Limits: []string{}}
 	if err := u.eachBatch(ctx, func(batch []join.Order) error { return l.add(ctx, probesOf(batch)) }); err != nil {

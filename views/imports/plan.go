@@ -30,9 +30,9 @@ type past struct {
 }
 
 // consult asks a weir for its state and its imports. Without a destination, they are empty.
-func consult(ctx context.Context, to Destination) (_ *past, err error) {
+func consult(ctx context.Context, to target) (_ *past, err error) {
 	p := &past{status: new(Status)}
-	if to == nil {
+	if to.Destination == nil {
 		return p, nil
 	}
 	if p.status, err = to.Status(ctx); err != nil {
@@ -41,11 +41,11 @@ func consult(ctx context.Context, to Destination) (_ *past, err error) {
 	if p.status.Demo {
 		return nil, ErrDemo
 	}
-	if register, ok := to.(Register); ok && p.status.KeepsImports {
-		if p.records, err = register.Imports(ctx); errors.Is(err, ErrNoRegister) {
+	if to.register != nil && p.status.KeepsImports {
+		if p.records, err = to.register.Imports(ctx); errors.Is(err, ErrNoRegister) {
 			p.unlisted, err = err, nil
 		} else {
-			p.register = register
+			p.register = to.register
 		}
 	}
 	return p, err

@@ -56,7 +56,8 @@ var masks = []route.Mask{
 
 func (s *Routes) routes(r route.Router) {
 	if s.Uploads != nil {
-		s.Uploads.To = importer{destination: destination{s}} // reading an upload changes nothing, so in nobody's name
+		// Reading an upload changes nothing, so it is done in nobody's name.
+		s.Uploads.target = newTarget(importer{destination: destination{s}})
 	}
 	op := route.Add(r, access.Admin, route.Op{ID: "create-import", Path: "POST /v1/imports", Tag: "imports",
 		Summary: "Upload a shop's exports", Status: http.StatusAccepted, Errors: []int{400, 409, 413, 415, 429, 503},
@@ -224,7 +225,7 @@ func (s *Routes) startImport(ctx context.Context, in *importInput) (*importOutpu
 		} else if err := s.Admit(PrepareFolder); err != nil {
 			return upload, err
 		}
-		upload, err := s.Uploads.Start(owner, in.ID, s.destination(in.Request()))
+		upload, err := s.Uploads.start(owner, in.ID, newTarget(s.importer(in.Request())))
 		if err == nil {
 			route.SetAuditDetail(ctx, describeUpload(&upload))
 		}

@@ -86,8 +86,6 @@ type orderTotalsOutput struct {
 // destination lets an import reach this server without HTTP. It checks no roles.
 type destination struct{ s *Routes }
 
-func (s *Routes) destination(r *http.Request) Destination { return s.importer(r) }
-
 // Status implements imports.Destination.
 func (d destination) Status(ctx context.Context) (*Status, error) {
 	s := d.s

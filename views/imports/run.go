@@ -25,7 +25,7 @@ const (
 // importing holds the state of one call of Run.
 type importing struct {
 	*Understanding
-	to       Destination
+	to       target
 	plan     *plan
 	report   *Report
 	progress func(Progress)
@@ -34,6 +34,10 @@ type importing struct {
 // Run sends what Understand found, waits until it is counted, and compares. It fails if a question is open. The
 // progress callback may be nil.
 func Run(ctx context.Context, u *Understanding, to Destination, progress func(Progress)) (*Report, error) {
+	return runImport(ctx, u, adapt(to), progress)
+}
+
+func runImport(ctx context.Context, u *Understanding, to target, progress func(Progress)) (*Report, error) {
 	if err := u.Obstacle(); err != nil {
 		return nil, err
 	}
@@ -44,7 +48,7 @@ func Run(ctx context.Context, u *Understanding, to Destination, progress func(Pr
 	return im.run(ctx)
 }
 
-func newImporting(u *Understanding, to Destination, progress func(Progress)) *importing {
+func newImporting(u *Understanding, to target, progress func(Progress)) *importing {
 	if progress == nil {
 		progress = func(Progress) {}
 	}

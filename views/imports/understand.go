@@ -32,6 +32,8 @@ type Options struct {
 	Progress func(Progress) // may be nil
 	// To, if set, is the weir that the files are for. It supplies the shop's zone, confirmed guesses and the outlook.
 	To Destination
+	// target, if set, takes the place of To.
+	target target
 
 	isEmpty     bool // without To: assume a weir that has no orders
 	isConfirmed bool // a person will have seen the guesses if the files are sent
@@ -49,7 +51,11 @@ func Understand(ctx context.Context, files []File, o Options) (*Understanding, e
 	if o.Progress == nil {
 		o.Progress = func(Progress) {}
 	}
-	past, err := consult(ctx, o.To)
+	if o.target.Destination == nil {
+		o.target = adapt(o.To)
+	}
+	o.To = o.target.Destination
+	past, err := consult(ctx, o.target)
 	if err != nil {
 		return nil, err
 	}
@@ -86,7 +92,7 @@ func understand(ctx context.Context, files []File, o Options, past *past) (*Unde
 		u.Questions = append(u.Questions, u.doubtQuestions()...)
 	}
 	if err == nil && len(u.Questions) == 0 && o.To != nil && u.Preview.Events > 0 {
-		if u.plan, err = u.look(ctx, o.To, past); err == nil {
+		if u.plan, err = u.look(ctx, o.target, past); err == nil {
 			u.Outlook, u.Preview.Check = u.plan.outlook, u.plan.record.Check
 		}
 	}

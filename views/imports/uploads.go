@@ -83,6 +83,8 @@ type Uploads struct {
 	ShopZone func() string
 	// To, if set, is the weir that uploads are compared with before they are started.
 	To Destination
+	// target takes the place of To once the routes serve these uploads.
+	target target
 
 	dir   string
 	log   *slog.Logger
@@ -93,7 +95,7 @@ type Uploads struct {
 	maxBytes    int64
 	maxUnpacked int64
 	understand  func(context.Context, []File, Options) (*Understanding, error)
-	run         func(context.Context, *Understanding, Destination, func(Progress)) (*Report, error)
+	run         func(context.Context, *Understanding, target, func(Progress)) (*Report, error)
 
 	mu   sync.Mutex
 	byID map[string]*upload
@@ -112,7 +114,7 @@ type upload struct {
 // NewUploads returns an empty set of uploads. It owns the folder: Run deletes everything in it.
 func NewUploads(dir string, log *slog.Logger) *Uploads {
 	return &Uploads{dir: dir, log: log, slots: make(chan struct{}, uploadsAtOnce), maxBytes: maxUploadBytes,
-		maxUnpacked: maxUnpacked, understand: Understand, run: Run, byID: map[string]*upload{}}
+		maxUnpacked: maxUnpacked, understand: Understand, run: runImport, byID: map[string]*upload{}}
 }
 
 // Run deletes what a crash left behind, and then abandoned uploads. When ctx ends, it cancels and deletes all uploads.
@@ -247,6 +249,10 @@ func (s *Uploads) Answer(owner, id string, answers Answers) (Upload, error) {
 
 // Start begins the import. It is safe to repeat.
 func (s *Uploads) Start(owner, id string, to Destination) (Upload, error) {
+	return s.start(owner, id, adapt(to))
+}
+
+func (s *Uploads) start(owner, id string, to target) (Upload, error) {
 	return s.with(owner, id, func(u *upload) error {
 		switch {
 		case u.State == uploadImporting || u.State == uploadDone:
@@ -303,7 +309,7 @@ func (s *Uploads) read(u *upload, answers Answers) {
 		if isFirst && s.unpacksTooFar(ctx, u.files) {
 			return errUnpacksTooFar
 		}
-		o := Options{Answers: answers, Tables: s.Tables, TempDir: u.dir, Progress: progress, To: s.To,
+		o := Options{Answers: answers, Tables: s.Tables, TempDir: u.dir, Progress: progress, To: s.To, target: s.target,
 			isUpload: true, isConfirmed: true} // by starting the import
 		if s.ShopZone != nil {
 			o.ShopZone = s.ShopZone()

@@ -33,7 +33,7 @@ func withUploads(t *testing.T, test func(*testing.T, *Uploads)) {
 			}
 			return &Understanding{}, nil
 		}
-		s.run = func(ctx context.Context, _ *Understanding, _ Destination, _ func(Progress)) (*Report, error) {
+		s.run = func(ctx context.Context, _ *Understanding, _ target, _ func(Progress)) (*Report, error) {
 			<-ctx.Done()
 			return nil, ctx.Err()
 		}

@@ -29,7 +29,7 @@ func (n *Node) followSettings(ctx context.Context) (err error) {
 	n.shared.Settings, err = stored.Follow(ctx, n.Loaded, in, key)
 	if err == nil {
 		n.shared.Settings.UseEarlierKeys(ctx, keys.Earlier)
-		n.Providers.Stored = n.shared.Settings
+		n.Providers.Stored, n.Providers.Meanings = n.shared.Settings, n.shared.Settings.Meanings
 		n.parts.start("settings", n.shared.Settings.Run)
 	}
 	return err

@@ -58,9 +58,9 @@ func (s *Sources) providerSettings() provider.Settings {
 	}
 	if s.providers != nil && s.providers.Stored != nil {
 		settings.Stores = s.providers.Stored.Stores()
-		if stored, ok := s.providers.Stored.(interface{ Meanings() provider.Meanings }); ok {
-			settings.Meanings = stored.Meanings()
-		}
+	}
+	if s.providers != nil && s.providers.Meanings != nil {
+		settings.Meanings = s.providers.Meanings()
 	}
 	for _, name := range s.connected() {
 		if provider.ByName(name).Pays {
