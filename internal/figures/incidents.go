@@ -45,6 +45,5 @@ func NewIncidents(c *core.Server, problems func() ([]incidents.Problem, bool)) (
 	c.Register(service)
 	routes.Incidents, routes.Service = service, service
 	watched.Incidents, watched.Problems = service, service.MonitorProblems
-	return core.Join("incidents", []route.Feature{routes.Feature(), watched.Feature()},
-		append(tasks, route.Task{Name: "incidents", Run: service.Run})...), service
+	return core.Join("incidents", []route.Feature{routes.Feature(), watched.Feature()}, tasks...), service
 }

@@ -40,7 +40,6 @@ func NewCases(c *core.Server) *Cases {
 	search := &find.Routes{Server: c.Routes, Finder: tables, Alerts: tables.Alerts, Cases: cases, Links: tables.List.Links}
 	f.Feature = core.Join("cases", []route.Feature{(&alerts.Routes{Server: c.Routes, Alerts: tables.Alerts}).Feature(),
 		f.Queue.Feature(), f.Entities.Feature(), search.Feature()},
-		route.Task{Name: "cases", Run: cases.Run, IsFoundation: true},
 		route.Task{Name: "case events", Run: announceCases(c, cases)})
 	return f
 }

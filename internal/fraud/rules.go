@@ -38,7 +38,7 @@ func NewLedger(c *core.Server, records *assessments.Service) (route.Feature, *le
 		Maturity: cfg.Outcomes.Maturity, OrderRetention: cfg.Orders.Retention,
 		LiveZone:      func() *time.Location { return c.Catalogue.CurrentShop().Location() },
 		AlertsRebuilt: func() event.UnixMilli { return tables.Alerts.Progress().RebuiltAt }})
-	return core.Join("ledger", []route.Feature{routes.Feature()}, route.Task{Name: "ledger", Run: routes.Ledger.Run},
+	return core.Join("ledger", []route.Feature{routes.Feature()},
 		route.Task{Name: "rule shares", Run: watcher.Run}), routes.Ledger
 }
 

@@ -140,10 +140,11 @@ func (c *Server) Exchange() (query.Exchange, error) {
 	return c.Catalogue.Exchange(c.Tables.Metrics, time.Now())
 }
 
-// Join returns one feature with the routes, masks and exports of several parts, and with only the given tasks. The
-// parts' own tasks are left out, because some released packages guess theirs from the type of a field.
+// Join returns one feature with the routes, masks, exports and tasks of several parts, and with further tasks. Such a
+// task replaces a part's task of the same name, because some released packages guess theirs from the type of a field,
+// and the server mustn't depend on that.
 func Join(name string, parts []route.Feature, tasks ...route.Task) route.Feature {
-	joined := route.Feature{Name: name, Tasks: tasks, Routes: func(r route.Router) {
+	joined := route.Feature{Name: name, Routes: func(r route.Router) {
 		for _, part := range parts {
 			if part.Routes != nil {
 				part.Routes(r)
@@ -152,7 +153,13 @@ func Join(name string, parts []route.Feature, tasks ...route.Task) route.Feature
 	}}
 	for _, part := range parts {
 		joined.Masks, joined.Exports = append(joined.Masks, part.Masks...), append(joined.Exports, part.Exports...)
+		for _, own := range part.Tasks {
+			if !slices.ContainsFunc(tasks, func(t route.Task) bool { return t.Name == own.Name }) {
+				joined.Tasks = append(joined.Tasks, own)
+			}
+		}
 	}
+	joined.Tasks = append(joined.Tasks, tasks...)
 	return joined
 }
 

@@ -41,8 +41,8 @@ func (c *Server) openAccess() (err error) {
 
 // Access returns the feature with sessions, tokens, people and the audit log.
 func Access(c *Server) route.Feature {
-	sessions, log := c.Sessions.Feature(), &audit.Routes{Server: c.Routes, Auditor: c.Auditor}
-	return Join("access", []route.Feature{sessions, log.Feature()}, sessions.Tasks...)
+	log := &audit.Routes{Server: c.Routes, Auditor: c.Auditor}
+	return Join("access", []route.Feature{c.Sessions.Feature(), log.Feature()})
 }
 
 // newAuditor returns the auditor that records who viewed or changed what, or nil if sign-in is off.

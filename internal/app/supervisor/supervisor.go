@@ -39,29 +39,19 @@ type supervised struct {
 	status       route.TaskStatus
 }
 
-// Add adds a task that stops as soon as the shutdown begins. It ignores nil, the task of a feature that is off.
-func (s *Supervisor) Add(name string, task Task) { s.add(name, task, false) }
-
-// AddFoundation adds a task that requests and other tasks depend on. These stop last, in reverse order.
-func (s *Supervisor) AddFoundation(name string, task Task) { s.add(name, task, true) }
-
-// AddAll adds the tasks that a feature declares.
+// AddAll adds the tasks that a feature declares. It ignores those that are turned off.
 func (s *Supervisor) AddAll(tasks []route.Task) {
 	for _, t := range tasks {
-		s.add(t.Name, t.Run, t.IsFoundation)
+		if t.Run == nil {
+			continue
+		}
+		if s.Wrap != nil {
+			t.Run = s.Wrap(t.Name, t.Run)
+		}
+		s.mu.Lock()
+		s.tasks = append(s.tasks, &supervised{t.Run, t.IsFoundation, route.TaskStatus{Name: t.Name, State: "running"}})
+		s.mu.Unlock()
 	}
-}
-
-func (s *Supervisor) add(name string, task Task, isFoundation bool) {
-	if task == nil {
-		return
-	}
-	if s.Wrap != nil {
-		task = s.Wrap(name, task)
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.tasks = append(s.tasks, &supervised{task, isFoundation, route.TaskStatus{Name: name, State: "running"}})
 }
 
 // Run runs the tasks until serve returns. It returns the errors of serve, and of tasks that failed while stopping.

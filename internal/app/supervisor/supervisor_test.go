@@ -9,16 +9,19 @@ import (
 	"time"
 
 	"weir/internal/dev/testkit/tier"
+	"weir/views/route"
 )
 
 func TestFailingTasksRestartWithBackoff(t *testing.T) {
 	tier.Bubble(t, func(t *testing.T) {
 		s := Supervisor{Logger: slog.New(slog.DiscardHandler)}
-		s.Add("buggy", func(context.Context) error { panic("a bug") })
-		s.Add("refused", func(context.Context) error { return errors.New("refused") })
-		s.Add("healthy", func(ctx context.Context) error { <-ctx.Done(); return nil })
-		s.Add("once", func(context.Context) error { return nil })
-		s.Add("off", nil)
+		s.AddAll([]route.Task{
+			{Name: "buggy", Run: func(context.Context) error { panic("a bug") }},
+			{Name: "refused", Run: func(context.Context) error { return errors.New("refused") }},
+			{Name: "healthy", Run: func(ctx context.Context) error { <-ctx.Done(); return nil }},
+			{Name: "once", Run: func(context.Context) error { return nil }},
+			{Name: "off", Run: nil},
+		})
 		var got string
 		err := s.Run(t.Context(), func(context.Context) error {
 			time.Sleep(10 * time.Second) // the attempts are at 0, 1, 3 and 7 s
@@ -48,10 +51,12 @@ func TestFoundationsStopLastAndInReverseOrder(t *testing.T) {
 		}
 		errUnflushed := errors.New("not flushed")
 		var s Supervisor
-		s.Add("live", task(0, time.Second, nil))
-		s.AddFoundation("tables", task(4*time.Second, time.Second, nil))
-		s.Add("holds", task(0, 3*time.Second, nil))
-		s.AddFoundation("assessments", task(3*time.Second, time.Second, errUnflushed))
+		s.AddAll([]route.Task{
+			{Name: "live", Run: task(0, time.Second, nil)},
+			{Name: "tables", Run: task(4*time.Second, time.Second, nil), IsFoundation: true},
+			{Name: "holds", Run: task(0, 3*time.Second, nil)},
+			{Name: "assessments", Run: task(3*time.Second, time.Second, errUnflushed), IsFoundation: true},
+		})
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
 		if err := s.Run(ctx, task(0, 2*time.Second, nil)); !errors.Is(err, errUnflushed) {

@@ -42,7 +42,7 @@ func NewFeature(c *core.Server, events bodies.Events, countedAt func() time.Time
 			current, err := c.Status.Status(ctx)
 			return current.Dead, err
 		}}
-	return core.Join("imports", []route.Feature{routes.Feature()}, route.Task{Name: "uploads", Run: uploads.Run},
+	return core.Join("imports", []route.Feature{routes.Feature()},
 		route.Task{Name: "imports", Run: service.Follow}, route.Task{Name: "undoing imports", Run: service.RunUndos},
 	), service
 }
