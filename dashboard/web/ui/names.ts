@@ -14,13 +14,17 @@ const CODES = /^(method|card_brand|card_funding|customer_type|decline_code|categ
 
 const spelled = (words: string) => SPELLINGS.find(one => one.toLowerCase() === words.toLowerCase())
 
+/** Reports whether a value's name comes from the server. Files keep such a value, because its name may be loading. */
+export const isLookedUp = (field: string, value: string) =>
+  /^(order|customer)(_id)?$/.test(field) && !SPECIAL.has(value)
+
 /** Returns a field's value as people say it. Addresses, files and the API keep the value itself. */
 export function nameOf(field: string, value: string): string {
   if (field.endsWith('country') && /^[A-Z]{2}$/.test(value)) return countries.of(value) ?? value
   const special =
     (value === '(none)' && BLANKS.get(field)) || (field === 'method' && METHODS.get(value)) || SPECIAL.get(value)
-  const [, kind] = /^(order|customer)(?:_id)?$/.exec(field) ?? []
-  if (kind && !special) return shopName(`${kind}:${value}`) || (isAwaited(`${kind}:${value}`) ? '…' : value)
+  const entity = `${field.replace(/_id$/, '')}:${value}`
+  if (isLookedUp(field, value)) return shopName(entity) || (isAwaited(entity) ? '…' : value)
   if (special || !CODES.test(field) || value !== value.toLowerCase()) return special ?? value
   const words: string = sentence(value)
   return spelled(words) ?? words.replace(/\S+/g, word => spelled(word) ?? word)

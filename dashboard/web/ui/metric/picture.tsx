@@ -5,6 +5,7 @@ import { Fragment, h } from '../../html.js'
 import { Asked, Panel, State } from '../../parts.js'
 import { coverageNote } from '../../shop.js'
 import { BandChart } from '../band.js'
+import { isLookedUp } from '../names.js'
 import { Behind, Warnings } from '../notes.js'
 import { axisOf, extraWeekdays, filtersOf, inOrder, isUneven, keyOf } from './axes.js'
 import type { Tick } from './axes.js'
@@ -96,7 +97,11 @@ function Picture({ view, data, label, onPick }: Pick<Props, 'view' | 'onPick'> &
 
 function tableOf(view: View, { draw, axes, figures, points }: Data, warnings: string[]) {
   if (draw === 'lines' && figures.length) {
-    const columns = axes[0].ticks.map(({ word }, i) => ({ word, values: points.map(p => p.lines![i]) }))
+    const [{ field, ticks }] = axes
+    const columns = ticks.map((tick, i) => ({
+      word: isLookedUp(field, tick.labels[field]) ? tick.labels[field] : tick.word,
+      values: points.map(p => p.lines![i]),
+    }))
     return { ...timeFileOf(view, figures[0], points, columns), warnings }
   }
   const isRanked = draw === 'bars' && !isSequence(view.by[0])
