@@ -46,6 +46,7 @@ func TestImportProvesItselfWithSignIn(t *testing.T) {
 	}
 	wantOutput(t, run("--token-file", token, file), 1, "--currency", "nothing was sent")
 	wantOutput(t, run("--currency", "EUR", file), 1, "--token-file")
+	wantOutput(t, run("--currency", "EUR", "--token-file", secretFile(t, ""), file), 1, "--token-file: ", "is empty")
 	wantOutput(t, run("--currency", "EUR", "--token-file", token, file), 0, "4 rows read, 4 used", "orders 3 3",
 		"ordered 42.75 EUR 42.75 EUR", up.api+"/overview?from=2024-03-13T00:00Z&to=2024-12-01T00:00Z")
 

@@ -38,7 +38,11 @@ func Remote(e *env.Env) (*imports.Remote, error) {
 func Client(e *env.Env) (r *imports.Remote, err error) {
 	r = &imports.Remote{URL: e.Inspect.Server}
 	if file := e.Inspect.TokenFile; file != "" {
-		r.Token, err = client.ReadSecret("inspect.token_file", file)
+		setting := "inspect.token_file"
+		if o := e.Origin(setting); o.Place == configs.Flag || o.Place == configs.Environment {
+			setting = o.Detail // as the user wrote it
+		}
+		r.Token, err = client.ReadSecret(setting, file)
 	}
 	return r, err
 }
