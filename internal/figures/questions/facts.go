@@ -29,7 +29,27 @@ type Reader struct {
 	Engine scan.Engine
 	Close  func()
 
-	fresh func(route.Freshness) (query.Meta, error) // see route.Server.Fresh
+	routes *Routes
+	fresh  func(route.Freshness) (query.Meta, error) // see route.Server.Fresh
+}
+
+// Run runs a user's query, whose conditions come from ParseFilter. It checks it with MayAsk, so run each query only
+// once. It also names its subjects for the audit log, and counts only placed orders. Errors are problems. For a query
+// that the user had no say in, use the embedded reader's Run.
+func (r *Reader) Run(ctx context.Context, q facts.Query) (facts.Result, error) {
+	if err := r.routes.MayAsk(ctx, r.Source.Schema(), &q); err != nil {
+		return facts.Result{}, err
+	}
+	subjects := QuerySubjects(q) // with masks revealed
+	route.SetAuditDetail(ctx, "", subjects[:min(len(subjects), route.MaxSearched)]...)
+	if err := r.PlacedOnly(ctx, &q); err != nil {
+		return facts.Result{}, r.routes.Problem(err)
+	}
+	result, err := r.Reader.Run(ctx, q)
+	if err != nil {
+		return result, r.routes.Problem(err)
+	}
+	return result, nil
 }
 
 // Open returns a reader on the current facts, which the caller must close. Errors are problems.
@@ -72,7 +92,7 @@ func (s *Routes) Open(ctx context.Context) (*Reader, error) {
 		meta.Loading = extent.Partial && !extent.Behind
 		return meta, err
 	}
-	return &Reader{reader, engine, release, fresh}, nil
+	return &Reader{reader, engine, release, s, fresh}, nil
 }
 
 // awaitsOrders reports whether imported events are waiting for their orders. They count only once event time has
