@@ -83,10 +83,11 @@ func TestAnEarlierPeriodThatIsNotTheCalendarsHasAWarning(t *testing.T) {
 		return "from=" + from.Format(time.DateOnly) + "&to=" + to.Format(time.DateOnly)
 	}
 	for params, want := range map[string]bool{
-		between(month, month.AddDate(0, 1, 0)):                  true,
-		between(month, month.AddDate(0, 1, 0)) + "&source=auto": false,
-		between(month, month.AddDate(0, 0, 7)):                  false,
-		"from=now-24h":                                          false,
+		between(month, month.AddDate(0, 1, 0)):                       true,
+		between(month, month.AddDate(0, 1, 0)) + "&source=auto":      false,
+		between(month, month.AddDate(0, 0, 7)):                       false,
+		between(month, month.AddDate(0, 1, 0)) + "&where=country:XX": true, // neither period has a point
+		"from=now-24h": false,
 	} {
 		var a query.Answer
 		up.must("/v1/metrics/orders?window=all&compare=previous&"+params, &a)

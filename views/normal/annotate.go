@@ -24,7 +24,7 @@ func (r *Ranges) Annotate(src query.Metrics, q *query.Query, params url.Values, 
 	if err != nil || len(b.series) == 0 {
 		return a, err
 	}
-	return b.Annotate(a, windowsOf(q, a, now), q.SeriesN > 0), nil
+	return b.Annotate(a, windowsOf(q, a, src, now), q.SeriesN > 0), nil
 }
 
 // Annotate is like Ranges.Annotate, for an answer that has a watermark. It takes the windows of the answer's range, and
@@ -92,9 +92,10 @@ func (e *expectation) annotate(points, blanks []query.Point, merged bool, waterm
 
 // windowsOf returns the windows of the query's range. It returns none if the range has no start, or too many windows.
 // A range without an end reaches to the watermark.
-func windowsOf(q *query.Query, a *query.Answer, now time.Time) []query.Span {
+func windowsOf(q *query.Query, a *query.Answer, src query.Metrics, now time.Time) []query.Span {
 	watermark := event.UnixMilli(a.Meta.Watermark.UnixMilli())
-	plan, _ := q.Plan(query.Progress{Watermark: watermark}, now) // the query has run, so its range is valid
+	progress := query.Progress{Watermark: watermark, Imports: src.Progress().Imports}
+	plan, _ := q.Plan(progress, now) // the query has run, so its range is valid
 	if plan.To > watermark.Add(100*365*24*time.Hour) {
 		plan.To = watermark
 		if q.Window != query.WindowAll {

@@ -34,6 +34,8 @@ type Answer struct {
 	Unsplit bool `json:"-"`
 	// Begins is where a series without a start begins, because the windows before it aren't kept.
 	Begins event.UnixMilli `json:"-"`
+	// EarlierFrom is the start of the period that Run has compared with, even if it is empty. It is 0 if there is none.
+	EarlierFrom event.UnixMilli `json:"-"`
 }
 
 // Caveat says what kind of warning an answer has, and how much it matters.
@@ -179,6 +181,7 @@ func Run(q *Query, src Metrics, now time.Time) (*Answer, error) {
 		if earlier, counterpart, err = q.before(plan, progress, now); err != nil {
 			return nil, err
 		}
+		a.EarlierFrom = earlier.From
 	}
 	var kept []string
 	if a.Series, kept, err = q.read(src, plan, nil, a); err != nil || !q.Compare {

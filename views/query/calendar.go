@@ -165,7 +165,7 @@ func (q *Query) closed(src Metrics, p Progress, now time.Time) (*Query, error) {
 
 // endOf is what an open end means where a range must have one: behind the window that the watermark falls into.
 func (q *Query) endOf(p Progress, now time.Time) event.UnixMilli {
-	newest := p.Watermark
+	newest := p.Now()
 	if newest == 0 {
 		newest = event.UnixMilli(now.UnixMilli())
 	}

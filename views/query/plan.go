@@ -32,10 +32,10 @@ type Plan struct {
 func (q *Query) Plan(p Progress, now time.Time) (Plan, error) {
 	plan := Plan{From: 0, To: endOfTime, Watermark: p.Watermark}
 	if q.from.kind != 0 {
-		plan.From = max(0, q.from.resolve(p.Watermark, now))
+		plan.From = max(0, q.from.resolve(p.Now(), now))
 	}
 	if q.to.kind != 0 {
-		plan.To = min(endOfTime, q.to.resolve(p.Watermark, now))
+		plan.To = min(endOfTime, q.to.resolve(p.Now(), now))
 	}
 	if q.unit != nil {
 		to, from := plan.To, plan.From

@@ -103,6 +103,17 @@ func (p Progress) Delay(now time.Time) string {
 	return "weir is behind, so some events aren't counted yet."
 }
 
+// Now returns the event time that relative ranges count back from, or 0 if there is none. That is the watermark, except
+// in a shop that has only imported files. Its first import has no watermark until its partitions count as idle, and
+// after any import the watermark takes a while to reach its end, which is rounded up to the hour.
+func (p Progress) Now() event.UnixMilli {
+	end := event.UnixMilli(p.Imports.GetImportedToMs())
+	if p.Imports.GetLiveMs() == 0 && p.Watermark.Add(time.Hour) < end {
+		return end
+	}
+	return p.Watermark
+}
+
 // TrailsImport reports whether event time has yet to reach the end of the imports, which is rounded up to the hour.
 func (p Progress) TrailsImport(now time.Time) bool {
 	end := min(p.Imports.GetImportedToMs(), now.UnixMilli())

@@ -4,12 +4,16 @@ package questions
 
 import (
 	"context"
+	"errors"
+	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/danielgtaylor/huma/v2"
 
 	"weir/internal/figures/facts/figures"
 	"weir/internal/figures/facts/scan"
@@ -88,7 +92,7 @@ type metricInput struct {
 	Quantiles string   `query:"quantiles" doc:"for quantiles metrics: comma-separated numbers from 0 to 1" example:"0.5,0.95"`
 	Top       string   `query:"top" doc:"for top metrics: the number of entries, 1 to 100. For other metrics: how many of the largest series to return; the rest are merged into (other)"`
 	Compare   string   `query:"compare" doc:"previous adds to each point its counterpart in the preceding period of the same length, and the difference. year does the same with the year before"`
-	Source    string   `query:"source" enum:"auto,facts,stream" doc:"facts answers from the stored orders: any figure and field in GET /v1/facts, any window, and top up to 1000. auto uses the stream if that is exact, and otherwise the facts. Without a source, the facts answer only if the stream lacks the figure or a field. With a source, comparisons follow the calendar and include points that fell to zero"`
+	Source    string   `query:"source" enum:"auto,facts,stream" doc:"facts answers from the stored orders: any figure and field in GET /v1/facts, any window, and top up to 1000. auto uses the stream if that is exact, and otherwise the facts. Without a source, the facts answer only what the stream refuses, such as a figure, field or range that it lacks. With a source, comparisons follow the calendar and include points that fell to zero"`
 	Convert   bool     `query:"convert" doc:"adds up money of all currencies in the base currency, at each day's rate. Money without a rate is left out, and 'converted' says how much. Has no effect on other metrics"`
 	Normal    bool     `query:"normal" doc:"adds its normal range to each point, and adds the windows and series without events, including those after the watermark. Has no effect until there are 14 days of history"`
 	route.Formats
@@ -128,19 +132,42 @@ func (s *Routes) queryMetric(ctx context.Context, in *metricInput) (*metricOutpu
 	return &metricOutput{&own}, nil
 }
 
+// answerMetric chooses the source. A request that names none goes to the stream, and to the facts if that refuses it.
 func (s *Routes) answerMetric(ctx context.Context, in *metricInput) (*metricOutput, error) {
-	if in.Source != "" || in.Compare == figures.Year {
+	if in.Source != "" {
 		return s.queryFigure(ctx, in)
 	}
+	out, refusal := s.queryStream(ctx, in)
+	if s.Facts == nil || !isRefusal(refusal) {
+		return out, refusal
+	}
+	out, err := s.queryFigure(ctx, in.withAuto())
+	if isRefusal(err) && figures.SourceOf(s.Catalogue, in.Name, in.By, in.Where) == figures.Stream {
+		return nil, refusal // it describes the metric that the request is about
+	}
+	return out, err
+}
+
+// isRefusal reports whether a problem is about a request's name or parameters.
+func isRefusal(err error) bool {
+	p, ok := errors.AsType[huma.StatusError](err)
+	return ok && (p.GetStatus() == http.StatusNotFound || p.GetStatus() == http.StatusUnprocessableEntity)
+}
+
+func (in *metricInput) withAuto() *metricInput {
 	auto := *in
 	auto.Source = figures.Auto
+	return &auto
+}
+
+// queryStream answers a request without a source from the streaming metrics. Errors are problems.
+func (s *Routes) queryStream(ctx context.Context, in *metricInput) (*metricOutput, error) {
+	if in.Compare == figures.Year {
+		return s.queryFigure(ctx, in)
+	}
 	params := in.params()
 	q, err := s.Catalogue.Parse(in.Name, params)
 	if err != nil {
-		// SourceOf parses the request again, and never chooses the facts for one that the stream accepts.
-		if s.Facts != nil && figures.SourceOf(s.Catalogue, in.Name, in.By, in.Where) == figures.Facts {
-			return s.queryFigure(ctx, &auto)
-		}
 		return nil, s.Problem(err)
 	}
 	if err := s.MayQuery(ctx, q.Def); err != nil {
@@ -159,7 +186,7 @@ func (s *Routes) answerMetric(ctx context.Context, in *metricInput) (*metricOutp
 		return nil, s.Problem(err)
 	}
 	if answer.Unsplit { // the stored orders have the label that the rows lack
-		if split, err := s.queryFigure(ctx, &auto); err == nil {
+		if split, err := s.queryFigure(ctx, in.withAuto()); err == nil {
 			return split, nil
 		}
 	}

@@ -50,14 +50,8 @@ func ImportEnd(p query.Progress) int64 {
 	return p.Imports.GetImportedToMs()
 }
 
-// Now returns the event time that relative ranges count back from, or 0 if there is none. A shop's first import has
-// no watermark until its partitions count as idle, and after any import the watermark takes a while to reach its end.
-func Now(p query.Progress) event.UnixMilli {
-	if end := event.UnixMilli(ImportEnd(p)); p.Watermark.Add(time.Hour) < end { // the end is rounded up to the hour
-		return end
-	}
-	return p.Watermark
-}
+// Now returns the event time that relative ranges count back from, or 0 if there is none.
+func Now(p query.Progress) event.UnixMilli { return p.Now() }
 
 // Newest returns the time up to which the shop's data reaches. For a shop that has only imported files, that is the end
 // of its imports, wherever the watermark is.

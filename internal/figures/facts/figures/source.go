@@ -33,12 +33,16 @@ func (s Sources) WarnOfPeriod(req Request, a *query.Answer) *query.Answer {
 	}
 	c := comparison{question: q, period: q.period, last: q.newest}
 	by := c.plan()
-	for _, p := range pointsOf(a) {
-		if start, _ := by.back(p.Start.UnixMilli()); p.Previous != nil && p.Previous.Start.UnixMilli() != start {
-			own := *a
-			own.Warnings = addOnce(a.Warnings, byLength)
-			return &own
-		}
+	from, _ := by.back(q.period.From)
+	differs := a.EarlierFrom != 0 && int64(a.EarlierFrom) != from
+	for _, p := range pointsOf(a) { // periods that start together can still pair their days differently
+		start, _ := by.back(p.Start.UnixMilli())
+		differs = differs || p.Previous != nil && p.Previous.Start.UnixMilli() != start
 	}
-	return a
+	if !differs {
+		return a
+	}
+	own := *a
+	own.Warnings = addOnce(a.Warnings, byLength)
+	return &own
 }

@@ -64,7 +64,7 @@ func (s *streamed) run(params url.Values, prefer []query.Series) (*query.Query, 
 			a.Warnings = append(a.Warnings, fmt.Sprintf(shortWindows, date(int64(a.Begins), s.zone)))
 		}
 	}
-	// Without a watermark, the stream takes the clock for now.
+	// While the watermark trails an import, the facts are the surer source for a range that counts back from its end.
 	s.inexact = s.inexact || len(a.Warnings) > 0 || s.moves && Now(s.Progress) != s.Progress.Watermark
 	if text := s.Progress.Delay(s.Now); text != "" {
 		a.Warnings = append(a.Warnings, text)
