@@ -40,10 +40,11 @@
 //
 // A sample stands at the end of its window, so sum_over_time(shop_orders[5m]) at 12:05 is exactly the five windows
 // that ended after 12:00 and up to 12:05. A window has a sample once the watermark has passed its end: what is still
-// being counted is not shown. Later events within the grace change a sample that was shown. Counts and sums are 0 in
-// windows without a row, from the first row that was read on, and for a week after the last one; other kinds have a
-// gap there. After the newest sample a series holds for five minutes or a window's length, whichever is longer, and
-// then ends.
+// being counted is not shown, and a query that reaches past such data gets a warning. In a shop that has only imported
+// files, their last windows have samples too. Later events within the grace change a sample that was shown.
+// Counts and sums are 0 in windows without a row, from the first row that was read on, and for a week after the last
+// one; other kinds have a gap there. After the newest sample a series holds for five minutes or a window's length,
+// whichever is longer, and then ends.
 //
 // A counter adds up windows since a restart and restarts at 0 every 60 windows, at multiples of that since 1970, one millisecond
 // into it. So its value does not depend on who asks, and rate and increase see every restart for what it is.

@@ -42,7 +42,7 @@ func (r *reader) readFacts(ctx context.Context, s *selection, from, to event.Uni
 	}
 	first := to
 	if w := s.window; w.Fixed() {
-		end := min(to, r.watermark.Add(w.Size))
+		end := min(to, max(r.watermark, r.clock).Add(w.Size))
 		if from >= end {
 			return nil, to, nil
 		}
@@ -55,7 +55,7 @@ func (r *reader) readFacts(ctx context.Context, s *selection, from, to event.Uni
 	for _, x := range out {
 		first = min(first, x.list[0].start)
 	}
-	if in.sources.CheckCurrent(r.watermark.Time()) != nil {
+	if in.sources.CheckCurrent(max(r.watermark, r.progress.Now()).Time()) != nil {
 		r.doubts = append(slices.Clip(r.doubts), "partial result: "+figures.ErrBehind.Error())
 	}
 	return out, first, factsError(err)

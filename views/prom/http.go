@@ -145,12 +145,15 @@ func (s *server) open(ctx context.Context, from, to event.UnixMilli) (*querier, 
 		return nil, err
 	}
 	r := &reader{src: src, progress: src.Progress(), rows: maxRows, series: maxSeries, samples: maxSamples,
-		alerts: s.Alerts,
-		mask:   personal.From(ctx)}
+		alerts: s.Alerts, clock: event.UnixMilli(s.Now().UnixMilli()),
+		mask: personal.From(ctx)}
 	if r.watermark = r.progress.Watermark; r.watermark == 0 {
-		r.watermark = event.UnixMilli(s.Now().UnixMilli())
+		r.watermark = r.clock
 	}
 	q := &querier{reader: r, catalogue: s.names(), from: from, to: to, release: release}
+	if s.Figures == nil {
+		return q, nil
+	}
 	r.figures = sync.OnceValue(func() figures.Sources {
 		sources, closeFacts := s.Figures(ctx)
 		q.release = func() { closeFacts(); release() }

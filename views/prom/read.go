@@ -21,6 +21,7 @@ type reader struct {
 	src       query.Metrics
 	progress  query.Progress
 	watermark event.UnixMilli // the wall clock while the table's is not known
+	clock     event.UnixMilli // the wall clock
 	rows      int             // left to read
 	series    int             // left to build
 	samples   int             // left to build
@@ -28,7 +29,7 @@ type reader struct {
 	alerts    Alerts          // nil: nothing is known of them
 	mask      *personal.Mask  // before matchers see labels; nil: nothing is hidden
 
-	figures func() figures.Sources // opens the facts at its first call
+	figures func() figures.Sources // opens the sources at its first call; nil: there are none
 	doubts  notes                  // about what was read from the facts
 }
 

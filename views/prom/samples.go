@@ -67,7 +67,11 @@ func (r *reader) lines(ctx context.Context, s *selection, from, to event.UnixMil
 	if err != nil {
 		return nil, told, err
 	}
-	told = slices.Concat(told, leftOut, r.doubts)
+	unfinished, err := r.warnOfUnfinished(ctx, s, span, from, to)
+	if err != nil {
+		return nil, told, err
+	}
+	told = slices.Concat(told, leftOut, unfinished, r.warnOfImports(s, span, from), r.doubts)
 	if n := r.skipped - skipped; n > 0 {
 		told = append(told, fmt.Sprintf("skipped %d damaged rows of %s; see the server log for their keys", n, s.form.name))
 	}
@@ -123,7 +127,7 @@ type span struct {
 	counted          bool  // there were rows before the span
 }
 
-// span finds the windows whose ends lie between two times and which the watermark has passed.
+// span finds the windows whose ends lie between two times and which are finished.
 func (r *reader) span(s *selection, from, to event.UnixMilli) span {
 	w := s.window
 	if !w.Fixed() { // one row for all time, read at the watermark
@@ -134,7 +138,7 @@ func (r *reader) span(s *selection, from, to event.UnixMilli) span {
 	}
 	size := event.UnixMilli(w.Size.Milliseconds())
 	first := ceil(from-size, w.Advance)
-	end := window.Floor(min(to, r.watermark)-size, w.Advance).Add(w.Advance)
+	end := window.Floor(min(to, r.finishedUntil(w))-size, w.Advance).Add(w.Advance)
 	out := span{read: first, first: first, end: end, shown: int64(from)}
 	if s.form.dense() {
 		period := aliveWindows * w.Advance
