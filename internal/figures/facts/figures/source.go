@@ -2,6 +2,7 @@ package figures
 
 import (
 	"net/url"
+	"strings"
 
 	"weir/views/query"
 )
@@ -34,7 +35,8 @@ func (s Sources) WarnOfPeriod(req Request, a *query.Answer) *query.Answer {
 	c := comparison{question: q, period: q.period, last: q.newest}
 	by := c.plan()
 	from, _ := by.back(q.period.From)
-	differs := a.EarlierFrom != 0 && int64(a.EarlierFrom) != from
+	rolls := q.moves && !strings.Contains(req.Params.Get("from"), "/") // now-24h starts at midnight only by chance
+	differs := !rolls && a.EarlierFrom != 0 && int64(a.EarlierFrom) != from
 	for _, p := range pointsOf(a) { // periods that start together can still pair their days differently
 		start, _ := by.back(p.Start.UnixMilli())
 		differs = differs || p.Previous != nil && p.Previous.Start.UnixMilli() != start
