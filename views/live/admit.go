@@ -79,8 +79,7 @@ func (h *Hub) admit(c *conn) (code int, why string) {
 func (h *Hub) forget(c *conn) {
 	for _, s := range c.releaseAll() {
 		s.cohort.leave(s)
-		h.subsOf.release(s.client)
-		h.stats.subscriptions.Dec()
+		h.uncount(s)
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -90,6 +89,13 @@ func (h *Hub) forget(c *conn) {
 	}
 	h.stats.connections.Set(float64(len(h.conns)))
 	h.wait.Done()
+}
+
+// uncount takes an ended subscription out of its client's shares.
+func (h *Hub) uncount(s *subscription) {
+	h.subsOf.release(s.client)
+	h.responses.count(s, -1)
+	h.stats.subscriptions.Dec()
 }
 
 // allowed accepts pages of this server, listed origins, and clients that are no browsers (they send no Origin).

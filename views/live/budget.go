@@ -2,14 +2,14 @@ package live
 
 import (
 	"cmp"
+	"net/http"
 	"slices"
-	"sync"
 	"time"
 )
 
 // Refreshes are paid from a budget, which is shared equally between clients, and then between a client's questions.
 // What a cheap question doesn't need goes to the others, so only costly ones slow down. Work is measured by the clock,
-// without waits for the facts. So it includes ClickHouse's time, and a busy machine gets longer rests.
+// without waits for the facts or for a turn at them. So a busy machine gets longer rests.
 const (
 	timePerWork          = 2  // all questions together get half a core
 	timePerWorkInBacklog = 10 // and a tenth while events are waiting
@@ -24,20 +24,56 @@ const (
 	// question may also keep a reserve for its costliest request, and starts with one for its first.
 	reservePerWork, maxReserve = 3, 3 * time.Second
 
-	// The clock also runs while a request waits for a busy machine. So a question owes more than this only if its
+	// The clock also runs while a request waits for a busy machine. So a question owes more than usualDebt only if its
 	// previous refresh was as slow, which shows that the work is its own.
-	maxDebt = time.Second
+	usualDebt, maxDebt = time.Second, 3 * time.Second
+
+	// A slow answer from ClickHouse may be no fault of the question, and a page full of debts would stand still long
+	// after it. So only the start of that time is paid from the budget. For the remainder the question pauses by itself,
+	// which spares ClickHouse and delays no other question.
+	maxDelegated, maxPause = 100 * time.Millisecond, 4 * time.Second
 )
 
 // charge accounts for the work of a request. The first one is free, since it has waited in its client's queue. So is
-// the first after loading, which also cancels the debt.
-func (q *question) charge(worked time.Duration, next *answer) {
+// the first after loading, which also cancels the debt. A failure of the server costs only a pause.
+func (q *question) charge(e effort, next *answer, now time.Time) {
+	unpaid := max(0, e.delegated-maxDelegated)
+	if next.status >= http.StatusInternalServerError {
+		unpaid = e.took
+	}
+	worked := e.took - unpaid
 	q.reserve = max(q.reserve, min(reservePerWork*worked, maxReserve))
 	if q.answer == nil || q.answer.isLoading && !next.isLoading {
-		q.cost, q.credit = 0, firstCredit+q.reserve
+		q.cost, q.credit, q.pausedUntil = 0, firstCredit+q.reserve, time.Time{}
 		return
 	}
-	q.cost, q.credit = worked, max(q.credit-worked, -max(maxDebt, q.cost))
+	debt := max(usualDebt, q.cost)
+	if !next.isLoading {
+		debt = min(debt, maxDebt)
+	}
+	q.cost, q.credit = e.took, max(q.credit-worked, -debt)
+	q.pausedUntil = now.Add(min(unpaid*(timePerWorkOfOne-1), maxPause))
+}
+
+// isResting reports whether the question must not be asked yet.
+func (q *question) isResting(now time.Time) bool { return q.credit < 0 || now.Before(q.pausedUntil) }
+
+// chooseOwners makes each shared question the business of the subscriber with the least work. Otherwise a client could
+// slow down another's question by following it first. The caller holds r.mu.
+func (r *responses) chooseOwners() {
+	work := map[string]time.Duration{}
+	for _, q := range r.questions {
+		for subscriber := range q.subscribers {
+			work[subscriber] += q.cost + time.Millisecond
+		}
+	}
+	for _, q := range r.questions {
+		for subscriber := range q.subscribers {
+			if q.subscribers[q.owner] == 0 || work[subscriber] < work[q.owner] {
+				q.owner = subscriber
+			}
+		}
+	}
 }
 
 // endLoading asks the questions whose loading seems to be over, whatever they owe. Only asking shows whether the facts
@@ -55,17 +91,25 @@ func (r *responses) endLoading(now time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, q := range loading {
-		q.credit = max(q.credit, 0)
+		q.credit, q.pausedUntil = max(q.credit, 0), time.Time{}
 		q.mark(now)
 	}
 }
 
-// pay shares out the budget for the time that has passed. The caller holds r.mu.
+// pay shares out the budget for the time that has passed. The end of a backlog cancels all debts, because the backlog
+// has made every refresh slow. The caller holds r.mu.
 func (r *responses) pay(passed time.Duration, isBacklog bool) {
 	budget := passed / timePerWork
 	if isBacklog {
 		budget = passed / timePerWorkInBacklog
 	}
+	if r.wasBacklog && !isBacklog {
+		for _, q := range r.questions {
+			q.credit = max(q.credit, 0)
+		}
+	}
+	r.wasBacklog = isBacklog
+	r.chooseOwners()
 	usual := min(maxCredit, maxCreditOfAll/time.Duration(max(1, len(r.questions))))
 	need := func(q *question) time.Duration { return min(usual+q.reserve-q.credit, passed/timePerWorkOfOne) }
 	byOwner := map[string]*account{}
@@ -100,69 +144,4 @@ func shareOut[T any](total time.Duration, all []T, need func(T) time.Duration, g
 		give(one, share)
 		total -= share
 	}
-}
-
-// lane limits how many refreshes run at once, which would otherwise be charged for each other's time. Cheap and costly
-// questions have a lane each.
-type lane struct {
-	slots   chan struct{}
-	heldFor time.Duration // a refresh that takes longer goes on without its slot
-}
-
-func newLane(heldFor time.Duration) *lane { return &lane{make(chan struct{}, 2), heldFor} }
-
-// meter times one request, and holds a slot of its lane while it works. A handler's goroutines may outlive the request.
-type meter struct {
-	lane  *lane // may be nil
-	ended <-chan struct{}
-
-	mu         sync.Mutex
-	stop       func() // nil unless it is working
-	worked     time.Duration
-	hasWaited  bool
-	isFinished bool
-}
-
-// resume waits for a slot, and starts the clock.
-func (m *meter) resume() {
-	release := func() {}
-	if m.lane != nil {
-		select {
-		case m.lane.slots <- struct{}{}:
-			free := sync.OnceFunc(func() { <-m.lane.slots })
-			timer := time.AfterFunc(m.lane.heldFor, free)
-			release = func() { timer.Stop(); free() }
-		case <-m.ended:
-		}
-	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if m.isFinished || m.stop != nil {
-		release()
-		return
-	}
-	began := time.Now()
-	m.stop = func() { release(); m.worked, m.stop = m.worked+time.Since(began), nil }
-}
-
-// wait stops the clock until end is called.
-func (m *meter) wait() (end func()) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if m.stop == nil {
-		return func() {}
-	}
-	m.stop()
-	m.hasWaited = true
-	return m.resume
-}
-
-// finish returns the time of the work, and whether the request has read the facts.
-func (m *meter) finish() (worked time.Duration, hasWaited bool) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if m.isFinished = true; m.stop != nil {
-		m.stop()
-	}
-	return m.worked, m.hasWaited
 }

@@ -8,6 +8,7 @@ import (
 
 // join adds a subscriber and sends it a snapshot, or only what it missed where it can resume.
 func (c *cohort) join(s *subscription, epoch string, seq uint64) error {
+	defer c.awaitTurn(s.client.name)()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.joining--; len(c.subs) == 0 {
@@ -16,8 +17,12 @@ func (c *cohort) join(s *subscription, epoch string, seq uint64) error {
 	if c.abandoned {
 		return errAbandoned
 	}
+	if c.isRefused {
+		return errNoMemory()
+	}
 	var err error
 	if !c.loaded || len(c.subs) == 0 {
+		c.payer = s.client.payer()
 		err = c.refresh()
 	}
 	if c.record(s); err != nil && !errors.Is(err, errUnanswered) {
@@ -37,6 +42,9 @@ func (c *cohort) join(s *subscription, epoch string, seq uint64) error {
 
 // sendMissed queues all that came after s.sent as one delta; false where the client had no room for it.
 func (c *cohort) sendMissed(s *subscription) bool {
+	if s.conn.isWaitingForMemory() {
+		return false
+	}
 	body, err := c.deltaBody(s.sent)
 	if err != nil {
 		s.conn.fail(err)
@@ -74,9 +82,10 @@ func (c *cohort) catchUp(s *subscription) {
 }
 
 func (c *cohort) sendBacklog(s *subscription) {
+	defer c.awaitTurn(s.client.name)()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if _, joined := c.subs[s]; !joined || s.paused || s.sent == c.seq {
+	if _, joined := c.subs[s]; !joined || !c.loaded || s.paused || s.sent == c.seq {
 		return
 	}
 	if !c.covers(s.sent) {
@@ -130,6 +139,10 @@ func (c *cohort) merged(seq uint64) []Op {
 
 // sendSnapshot queues all pages of the state, or none: a client without room stays behind and is served once it has read.
 func (c *cohort) sendSnapshot(s *subscription, gap bool) {
+	if s.conn.isWaitingForMemory() { // building it would be in vain
+		s.sent = 0
+		return
+	}
 	if c.snap == nil {
 		if err := c.buildSnapshot(); err != nil {
 			s.conn.fail(err)
@@ -142,13 +155,20 @@ func (c *cohort) sendSnapshot(s *subscription, gap bool) {
 		c.hub.stats.gaps.Inc()
 	}
 	for i, page := range c.snap {
-		frames = append(frames, c.frame("snap", s.id, page, i == len(c.snap)-1))
+		frames = append(frames, c.pageFrame(s.id, page, i == len(c.snap)-1))
 	}
 	if s.conn.enqueue(frames...) {
 		s.sent = c.seq
 	} else {
 		s.sent = 0
 	}
+}
+
+// pageFrame returns a frame that refers to a page of the snapshot, instead of copying it.
+func (c *cohort) pageFrame(id string, page []byte, isLast bool) *frame {
+	head := headed("snap", id, nil)
+	head[len(head)-1] = ','
+	return c.placed(&frame{data: head, page: page[1:]}, id, isLast)
 }
 
 func (c *cohort) buildSnapshot() error {
@@ -170,7 +190,7 @@ func (c *cohort) buildSnapshot() error {
 		if err != nil {
 			return errors.Join(errors.New("snapshot rows aren't valid JSON"), err)
 		}
-		c.snap, rows = append(c.snap, body), rows[n:]
+		c.snap, rows = append(c.snap, c.hidden(body)), rows[n:]
 	}
 	return nil
 }

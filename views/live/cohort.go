@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"weir/internal/support/fair"
 	"weir/internal/support/tasks"
 	"weir/topology/retry"
 	"weir/topology/tracing"
@@ -27,31 +28,36 @@ type cohort struct {
 	feed     Feed
 	response *responseFeed // the feed, if it follows a route
 	telling  bool          // the feed is a Telling
-	metrics  bool          // the feed is of metrics
+	metrics  *metricFeed   // the feed, if it is of streaming metrics
 	private  bool          // its subscribers don't see personal data
 	watches  []string      // of a feed that is Watching
 	wake     chan struct{}
 	cancel   context.CancelFunc
 	pushes   pushes
+	memory   *fair.Hold
 
-	mu        sync.Mutex
-	loaded    bool
-	abandoned bool // its feed panicked
-	seq       uint64
-	changed   time.Time       // when the rows of seq were read
-	traced    []*tracing.Push // changes in the rows of seq that no client has got yet
-	history   []step          // the last deltas, oldest first
-	subs      map[*subscription]struct{}
-	joining   int               // clients that have found the cohort, and will join it
-	idleSince time.Time         // when the last subscriber left
-	snap      []json.RawMessage // pages of the state at seq; nil: not built
+	mu          sync.Mutex
+	loaded      bool
+	abandoned   bool   // its feed panicked
+	isRefused   bool   // no subscriber had memory for its rows
+	payer       string // see client.payer
+	size, grown int    // of its rows when they were last measured, and of the changes since
+	seq         uint64
+	changed     time.Time       // when the rows of seq were read
+	traced      []*tracing.Push // changes in the rows of seq that no client has got yet
+	history     []step          // the last deltas, oldest first
+	subs        map[*subscription]struct{}
+	joining     int               // clients that have found the cohort, and will join it
+	idleSince   time.Time         // when the last subscriber left
+	snap        []json.RawMessage // pages of the state at seq; nil: not built
 }
 
 // step remembers what one refresh changed: the keys, whose rows are in the feed. A Telling cohort keeps the rows as well.
 type step struct {
-	to  uint64
-	ops []Op
-	at  time.Time
+	to    uint64
+	ops   []Op
+	at    time.Time
+	bytes int
 }
 
 // subscription ties one id of one connection to a cohort. sent and paused belong to cohort.mu.
@@ -132,6 +138,7 @@ func (c *cohort) look(tell bool) bool {
 		return true
 	case errors.As(err, &p):
 		c.end(p)
+		c.dropRefused()
 		return true
 	}
 	topic, _, _ := strings.Cut(c.key, "?") // the filter may name a customer
@@ -154,12 +161,42 @@ func (c *cohort) end(p *Problem) {
 	}
 }
 
+// awaitTurn waits until a client may have the cohort read its rows, and returns the function that ends the turn. A
+// cohort that follows a route reads none. The caller must not hold any lock.
+func (c *cohort) awaitTurn(client string) (end func()) {
+	if c.response == nil {
+		if end, err := c.hub.slots.Acquire(c.hub.ctx, client, nil); err == nil {
+			return end
+		}
+	}
+	return func() {}
+}
+
+// lightestClient returns the subscriber with the fewest cohorts of its own, in whose turn a refresh waits least.
+func (c *cohort) lightestClient() string {
+	if c.response != nil {
+		return ""
+	}
+	var others []string
+	c.mu.Lock()
+	for s := range c.subs {
+		if s.client.name != c.client {
+			others = append(others, s.client.name)
+		}
+	}
+	c.mu.Unlock()
+	if others == nil {
+		return c.client
+	}
+	c.hub.mu.Lock()
+	defer c.hub.mu.Unlock()
+	made := c.hub.cohortsOf
+	return slices.MinFunc(append(others, c.client), func(a, b string) int { return made[a] - made[b] })
+}
+
 // turn refreshes and, where it is time, publishes.
 func (c *cohort) turn(tell bool) error {
-	if c.response == nil { // the others read rows
-		c.hub.slots <- struct{}{}
-		defer func() { <-c.hub.slots }()
-	}
+	defer c.awaitTurn(c.lightestClient())()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if len(c.subs) == 0 {
@@ -193,24 +230,29 @@ func (c *cohort) refresh() error {
 	if err != nil {
 		return err
 	}
+	if c.loaded && len(ops) == 0 && c.shown() == shown {
+		return nil
+	}
+	if c.isRefused = c.isRefused || !c.account(ops); c.isRefused {
+		return errNoMemory()
+	}
 	if !c.loaded {
 		c.loaded, c.seq, c.changed = true, 1, time.Now()
 		return nil
 	}
-	if len(ops) == 0 && c.shown() == shown {
-		return nil
-	}
 	c.seq++
 	c.snap, c.changed = nil, time.Now()
-	if !c.telling {
-		for i := range ops {
+	bytes := 0
+	for i := range ops {
+		if !c.telling {
 			ops[i].Row = nil
 		}
+		bytes += opBytes + len(ops[i].Key) + len(ops[i].Row)
 	}
 	if len(c.history) >= c.hub.limits.History {
 		c.history = append(c.history[:0], c.history[1:]...)
 	}
-	c.history = append(c.history, step{c.seq, ops, c.changed})
+	c.history = append(c.history, step{c.seq, ops, c.changed, bytes})
 	return nil
 }
 
@@ -245,7 +287,7 @@ func (c *cohort) publish() error {
 				bodies[s.sent] = body
 			}
 			f = c.frame("delta", s.id, body, true)
-			f.current = c.metrics
+			f.current = c.metrics != nil
 			frames[k] = f
 		}
 		if s.conn.enqueue(f) {
@@ -264,16 +306,24 @@ func (c *cohort) publish() error {
 
 // frame is one of this cohort; whole tells that a client that has it holds the state of now.
 func (c *cohort) frame(kind, id string, body []byte, whole bool) *frame {
-	if c.private && c.hub.private.Hide != nil && len(body) > 0 {
-		hidden, err := c.hub.private.Hide(body)
-		if err != nil { // the body is JSON that was made here
-			panic(err)
-		}
-		body = hidden
+	return c.placed(newFrame(headed(kind, id, c.hidden(body))), id, whole)
+}
+
+// hidden returns a frame's body as the cohort's subscribers may see it.
+func (c *cohort) hidden(body []byte) []byte {
+	if !c.private || c.hub.private.Hide == nil || len(body) == 0 {
+		return body
 	}
-	f := newFrame(headed(kind, id, body))
-	f.isBatched = c.response != nil
-	if whole {
+	hidden, err := c.hub.private.Hide(body)
+	if err != nil { // the body is JSON that was made here
+		panic(err)
+	}
+	return hidden
+}
+
+// placed marks a frame as one of this cohort.
+func (c *cohort) placed(f *frame, id string, whole bool) *frame {
+	if f.isBatched = c.response != nil; whole {
 		f.at, f.pushes = position{id, c.epoch, c.seq}, c.traced
 	}
 	return f

@@ -1,6 +1,7 @@
 package live
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -11,15 +12,18 @@ import (
 
 	"github.com/gorilla/websocket"
 
+	"weir/internal/support/fair"
 	"weir/topology/access"
 	"weir/topology/tracing"
 	"weir/views/query"
 )
 
-// frame is one message on its way to any number of connections: compressed and framed once.
+// frame is one message on its way to any number of connections: compressed and framed once. A page of a snapshot is
+// framed only when it is written, so that all subscribers share its body.
 type frame struct {
-	prepared  *websocket.PreparedMessage
+	prepared  *websocket.PreparedMessage // nil for a page
 	data      []byte
+	page      []byte   // follows data
 	at        position // that a client holds once it has the frame; without an id: none
 	current   bool     // it tells how current the metrics are now
 	pushes    []*tracing.Push
@@ -39,6 +43,8 @@ func newFrame(data []byte) *frame {
 	}
 	return &frame{prepared: p, data: data}
 }
+
+func (f *frame) size() int { return len(f.data) + len(f.page) }
 
 // wire is the socket under a connection. Only the writer calls write and end; close may be called at any time.
 type wire interface {
@@ -68,39 +74,47 @@ type conn struct {
 	gone    chan struct{} // closed when the reader has ended
 	ended   chan struct{} // closed when the last writer has
 
-	greeted    bool
-	bucket     bucket
-	credential access.Check // nil: whoever connects may do everything
+	greeted             bool
+	bucket              bucket
+	memory, queueMemory *fair.Hold
+	credential          access.Check // nil: whoever connects may do everything
 
-	mu          sync.Mutex
-	token       string // of hello
-	who         access.Identity
-	subs        []*subscription
-	queue       []*frame
-	queued      int // bytes in queue
-	control     pings
-	pinged      time.Time
-	writing     bool // a writer runs
-	isBatched   bool // it is among the hub's batches
-	quiet       bool // nothing was queued since the last tick that tells how current the metrics are
-	behindSince time.Time
-	behind      bool
-	closing     bool
-	closeCode   int // 0 with closing: the client is gone
-	closeText   string
-	answering   bool // the client closed, and closeCode is its own
+	mu           sync.Mutex
+	token        string // of hello
+	who          access.Identity
+	subs         []*subscription
+	queue        []*frame
+	queued       int       // bytes in queue
+	held         int       // memory of the frames in queue, and of those being written
+	payer        string    // see client.payer
+	writingSince time.Time // zero unless a write is under way
+	control      pings
+	pinged       time.Time
+	writing      bool // a writer runs
+	isBatched    bool // it is among the hub's batches
+	quiet        bool // nothing was queued since the last tick that tells how current the metrics are
+	behindSince  time.Time
+	behind       bool
+	starvedSince time.Time // zero once it has caught up
+	isStarved    bool      // it is behind for lack of memory, so it catches up at the next tick and not at once
+	closing      bool
+	closeCode    int // 0 with closing: the client is gone
+	closeText    string
+	answering    bool // the client closed, and closeCode is its own
 }
 
 func newConn(h *Hub, w wire, session, address string) *conn {
-	return &conn{hub: h, wire: w, session: session, address: address, gone: make(chan struct{}), ended: make(chan struct{}), pinged: time.Now(), quiet: true}
+	return &conn{hub: h, wire: w, session: session, address: address, gone: make(chan struct{}),
+		ended: make(chan struct{}), pinged: time.Now(), quiet: true,
+		memory: h.memory.Lasting(), queueMemory: h.memory.Passing()}
 }
 
 // enqueue takes all frames or none. None means that the client is behind: the writer asks for what it missed once the queue is
-// empty. An empty queue takes frames of any size, so that a snapshot always fits.
+// empty. An empty queue takes frames of any size that the client has memory for, so that a snapshot fits.
 func (c *conn) enqueue(frames ...*frame) bool {
 	size, current := 0, false
 	for _, f := range frames {
-		size += len(f.data)
+		size += f.size()
 		current = current || f.current
 	}
 	c.mu.Lock()
@@ -108,9 +122,14 @@ func (c *conn) enqueue(frames ...*frame) bool {
 	if c.closing {
 		return false
 	}
-	if len(c.queue) > 0 && (len(c.queue)+len(frames) > c.hub.limits.QueueFrames || c.queued+size > c.hub.limits.QueueBytes) {
+	isFull := len(c.queue) > 0 &&
+		(len(c.queue)+len(frames) > c.hub.limits.QueueFrames || c.queued+size > c.hub.limits.QueueBytes)
+	if isFull || !c.hold(memoryOf(frames)) {
 		if !c.behind {
 			c.behind, c.behindSince = true, time.Now()
+		}
+		if !isFull {
+			c.isStarved, c.starvedSince = true, cmp.Or(c.starvedSince, time.Now())
 		}
 		return false
 	}
@@ -168,9 +187,19 @@ func (c *conn) tick(now time.Time, f *frame) {
 		c.pinged, c.control.due = now, true
 		c.poke()
 	}
-	stuck := c.behind && now.Sub(c.behindSince) > c.hub.limits.BehindFor
+	stuck, isInTheWay := c.behind && now.Sub(c.behindSince) > c.hub.limits.BehindFor, c.isInTheWay(now)
+	hasStarved := c.isStarved && now.Sub(c.starvedSince) > c.hub.limits.BehindFor
+	if c.isStarved && !c.closing {
+		c.isStarved, quiet = false, false // a tick would say that its rows are current
+		c.poke()
+	}
 	c.mu.Unlock()
 	switch {
+	case isInTheWay: // its writer is blocked, so no close code can be sent
+		c.hub.stats.closed(CloseTooSlow)
+		c.closeWire()
+	case hasStarved:
+		c.close(CloseTooMany, noMemory)
 	case stuck:
 		c.close(CloseTooSlow, fmt.Sprintf("the client was behind for more than %v", c.hub.limits.BehindFor))
 	case quiet:
@@ -202,6 +231,14 @@ func (c *conn) subscription(id string) *subscription {
 
 // release takes a subscription off the connection; false where it is gone already.
 func (c *conn) release(s *subscription) bool {
+	isReleased := c.remove(s)
+	if isReleased {
+		c.hub.uncount(s)
+	}
+	return isReleased
+}
+
+func (c *conn) remove(s *subscription) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	i := slices.Index(c.subs, s)
@@ -209,8 +246,7 @@ func (c *conn) release(s *subscription) bool {
 		return false
 	}
 	c.subs = slices.Delete(c.subs, i, i+1)
-	c.hub.stats.subscriptions.Dec()
-	c.hub.subsOf.release(s.client)
+	c.holdSubscriptions(len(c.subs))
 	return true
 }
 
@@ -220,6 +256,8 @@ func (c *conn) releaseAll() []*subscription {
 	defer c.mu.Unlock()
 	subs := c.subs
 	c.subs = nil
+	c.memory.Release()
+	c.queueMemory.Release()
 	return subs
 }
 
@@ -256,7 +294,7 @@ func (c *conn) send(v any) {
 	if c.closing {
 		return
 	}
-	if len(c.queue) >= 4*c.hub.limits.QueueFrames {
+	if len(c.queue) >= 4*c.hub.limits.QueueFrames || !c.hold(f.memory()) {
 		c.closing, c.closeCode, c.closeText = true, CloseTooSlow, "the client isn't reading responses"
 	} else {
 		c.queue, c.queued = append(c.queue, f), c.queued+len(data)

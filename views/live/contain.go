@@ -36,6 +36,7 @@ func (c *cohort) contain(do func()) (panicked bool) {
 	c.mu.Lock()
 	subs := slices.Collect(maps.Keys(c.subs))
 	c.subs, c.abandoned = map[*subscription]struct{}{}, true
+	c.memory.Release() // again, because a refresh may have been under way
 	c.mu.Unlock()
 	for _, s := range subs {
 		s.conn.closeFailed()

@@ -14,6 +14,8 @@
 // applies a snapshot and then every delta whose `from` is the `to` of the one before holds exactly the answer that the query API
 // gives at that sequence number.
 //
+// What clients make the hub hold is charged to their shares of one budget; see memory.go.
+//
 // # Lock order
 //
 // Hub.mu → cohort.mu → Hub.spreading → conn.mu. Feeds lock only themselves, or responses.mu. No lock is held

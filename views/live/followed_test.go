@@ -2,6 +2,7 @@ package live_test
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -47,6 +48,7 @@ type stub struct {
 	body        any
 	status      int           // 0 for a success
 	waits, cost time.Duration // for the facts, and of the work
+	delegates   time.Duration // to ClickHouse
 	asked       int
 }
 
@@ -61,7 +63,8 @@ type pageOutput struct{ Body any }
 
 func openSite(t *testing.T) *site {
 	t.Helper()
-	s := &site{t: t, world: start(t, live.Limits{}), pages: map[string]*stub{}}
+	w := startWith(t, live.Limits{}, func(cfg *live.Config) { cfg.Authorize = byToken })
+	s := &site{t: t, world: w, pages: map[string]*stub{}}
 	server := &route.Server{Catalogue: querytest.Catalogue(), Metrics: s.Table, Now: time.Now,
 		Logger: slog.New(slog.DiscardHandler)}
 	server.Loading = func(*url.URL) func(query.Meta) bool { return func(query.Meta) bool { return s.isLoading.Load() } }
@@ -118,6 +121,9 @@ func (s *site) answerPage(ctx context.Context, in *pageInput) (*pageOutput, erro
 		time.Sleep(p.waits)
 		end()
 	}
+	end := tasks.Delegating(ctx)
+	time.Sleep(p.delegates)
+	end()
 	if time.Sleep(p.cost); p.status != 0 {
 		return nil, huma.NewError(p.status, "as the test wishes")
 	}
@@ -150,7 +156,19 @@ func (s *site) asked(name string) int { return s.edit(name, func(*stub) {}).aske
 // follow connects a client, and waits for the first answer to each request.
 func (s *site) follow(requests ...string) *livetest.Client {
 	s.t.Helper()
-	c := &livetest.Client{Server: s.url, Dial: tier.Dial(s.t)}
+	return s.followAs("", requests...)
+}
+
+// byToken takes a client's token for its name.
+func byToken(*http.Request) access.Check {
+	return func(token string) (access.Identity, error) {
+		return access.Identity{Name: cmp.Or(token, "somebody"), Role: access.Viewer}, nil
+	}
+}
+
+func (s *site) followAs(name string, requests ...string) *livetest.Client {
+	s.t.Helper()
+	c := &livetest.Client{Server: s.url, Token: name, Dial: tier.Dial(s.t)}
 	must(s.t, c.Connect())
 	s.t.Cleanup(c.Close)
 	for _, request := range requests {

@@ -8,11 +8,13 @@ import (
 	"net/http"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/gorilla/websocket"
 	"github.com/prometheus/client_golang/prometheus"
 
+	"weir/internal/support/fair"
 	"weir/internal/support/tasks"
 	"weir/topology/access"
 	"weir/topology/cores"
@@ -56,7 +58,9 @@ type Hub struct {
 	stats     *stats
 	upgrader  websocket.Upgrader
 	pending   *pending
-	slots     chan struct{} // how many cohorts may read rows at once
+	slots     *fair.Slots // how many cohorts may read rows at once
+	memory    *fair.Budget
+	shortAt   atomic.Int64 // when something last found no memory, in Unix nanoseconds
 	epoch     string
 	// spreading is held by the cohort that gives its subscribers a frame: one after the other they are quick, all at once each is as
 	// slow as all together. It is taken after cohort.mu.
@@ -92,7 +96,7 @@ func New(cfg Config) *Hub {
 		topics: cfg.Topics, freshness: cfg.Freshness, limits: cfg.Limits, origins: cfg.AllowedOrigins,
 		watched:   cfg.Watched,
 		authorize: cfg.Authorize, told: cfg.Subscribed, private: cfg.Private, build: cfg.Build, log: cfg.Logger, stats: newStats(cfg.Registry),
-		pending: newPending(), slots: make(chan struct{}, cores.Most), epoch: rand.Text()[:10],
+		pending: newPending(), slots: fair.NewSlots(cores.Most), memory: fair.Memory, epoch: rand.Text()[:10],
 		starts: starts{moved: sync.NewCond(new(sync.Mutex))},
 		conns:  map[*conn]struct{}{}, byAddr: map[string]int{}, cohorts: map[string]*cohort{}, cohortsOf: map[string]int{},
 	}
@@ -239,14 +243,18 @@ func (h *Hub) cohort(feed Feed, interval time.Duration, of client, epoch string,
 				"other clients; use one that another client already has, or try again later",
 				h.cohortsOf[of.name])}
 	}
+	memory := h.memory.Lasting()
+	if !h.reserve(memory, of.payer(), cohortBytes) {
+		return nil, errNoMemory()
+	}
 	h.made++
 	h.cohortsOf[of.name]++
 	ctx, cancel := context.WithCancel(h.ctx)
 	c := &cohort{hub: h, key: key, client: of.name, epoch: fmt.Sprintf("%s-%d", h.epoch, h.made), interval: interval,
-		feed: feed, response: response, private: private, joining: 1,
+		feed: feed, response: response, private: private, joining: 1, memory: memory, payer: of.payer(),
 		wake: make(chan struct{}, 1), cancel: cancel, subs: map[*subscription]struct{}{}, idleSince: time.Now()}
 	_, c.telling = feed.(Telling)
-	_, c.metrics = feed.(*metricFeed)
+	c.metrics, _ = feed.(*metricFeed)
 	if w, ok := feed.(Watching); ok {
 		c.watches = w.Watches()
 		h.pending.watch(c.watches)
@@ -310,5 +318,10 @@ func (h *Hub) drain() {
 			}
 		}
 		<-done
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for _, c := range h.cohorts {
+		h.drop(c) // returns its memory
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"time"
 
+	"weir/internal/support/fair"
 	"weir/internal/support/tasks"
 	"weir/topology/retry"
 	"weir/views/panics"
@@ -25,7 +26,6 @@ const (
 	keepFailedFor = 10 * time.Minute
 
 	maxResponseBytes = 8 << 20
-	maxHeldBytes     = 128 << 20 // in all responses
 )
 
 // question is one followed request, for all its cohorts. responses.mu guards the fields after the blank line.
@@ -33,14 +33,17 @@ type question struct {
 	key        string
 	request    *route.Followed
 	shape      shape
-	isRelative bool   // its range moves with the time
-	owner      string // the client whose share of the budget it uses
+	isRelative bool       // its range moves with the time
+	memory     *fair.Hold // of the answer
 	wake       chan struct{}
 	cancel     context.CancelFunc
 
 	cohorts map[*cohort]struct{}
 	asker   route.Client // in whose queue the first request waits
 	answer  *answer      // nil until there is one
+
+	subscribers map[string]int // how many subscriptions each client has
+	owner       string         // the client whose shares of time and memory it uses
 
 	dueSince    time.Time // zero unless it has to be asked
 	behindSince time.Time // the answer lacks changes from then on; zero if it is current
@@ -52,6 +55,7 @@ type question struct {
 	readsFacts  bool
 	cost        time.Duration // of the last refresh
 	credit      time.Duration // it rests while this is negative
+	pausedUntil time.Time     // see maxPause
 	reserve     time.Duration // how much more credit it may keep than others
 	isSlowed    bool          // it was late, and had to rest again
 }
@@ -122,7 +126,7 @@ func (r *responses) follow(ctx context.Context, q *question) {
 		case <-q.wake:
 		}
 		r.mu.Lock()
-		mayAsk, isCostly := !q.dueSince.IsZero() && q.credit >= 0, q.cost > r.cheap.heldFor
+		mayAsk, isCostly := !q.dueSince.IsZero() && !q.isResting(time.Now()), q.cost > r.cheap.heldFor
 		r.mu.Unlock()
 		switch {
 		case mayAsk && isCostly:
@@ -150,7 +154,9 @@ func (r *responses) askFirst(ctx context.Context, q *question) bool {
 
 // ask runs the request, and hands its answer to the cohorts. The first request has no lane.
 func (r *responses) ask(ctx context.Context, q *question, in *lane) {
-	m := &meter{lane: in, ended: ctx.Done()}
+	r.mu.Lock()
+	m := &meter{ctx: ctx, lane: in, client: q.owner}
+	r.mu.Unlock()
 	m.resume()
 	r.mu.Lock()
 	last, askedAt := q.answer, time.Now()
@@ -159,15 +165,17 @@ func (r *responses) ask(ctx context.Context, q *question, in *lane) {
 
 	var next *answer
 	if panics.Contain(r.hub.log, panics.Live, func() {
-		ctx, cancel := context.WithTimeout(tasks.OnWait(ctx, m.wait), askWithin)
+		ctx, cancel := context.WithTimeout(tasks.WithMeter(ctx, m), askWithin)
 		defer cancel()
+		ctx, end := r.hub.memory.Begin(ctx, m.client)
+		defer end()
 		next = nextAnswer(last, q.request.Ask(ctx), q.shape, q.request.Clocks, askedAt)
 	}) {
 		next = failedAnswer(last, withProblem(route.Response{Audit: new(route.Audit)}, http.StatusInternalServerError,
 			"internal server error; see the server log for details"))
 	}
-	worked, hasWaited := m.finish()
-	r.hub.stats.refresh.Observe(worked.Seconds())
+	spent := m.finish()
+	r.hub.stats.refresh.Observe(spent.took.Seconds())
 	if isPassing(next.status) {
 		r.hub.stats.failures.Inc()
 	}
@@ -178,9 +186,9 @@ func (r *responses) ask(ctx context.Context, q *question, in *lane) {
 		return
 	}
 	now := time.Now()
-	q.charge(worked, next)
-	q.isAsking, q.answeredAt, q.readsFacts = false, now, hasWaited
-	q.isSlowed = q.credit < 0 && last != nil && !q.answer.state.OutdatedSince.IsZero()
+	q.charge(spent, next, now)
+	q.isAsking, q.answeredAt, q.readsFacts = false, now, spent.hasWaited
+	q.isSlowed = q.isResting(now) && last != nil && !q.answer.state.OutdatedSince.IsZero()
 	next = r.limit(q, next, now)
 	if last != nil && next.sum != last.sum && (q.request.Follows&route.OnTimer != 0 || next.isUnsettled) {
 		q.changedAt = now
@@ -191,24 +199,19 @@ func (r *responses) ask(ctx context.Context, q *question, in *lane) {
 	r.show(q, next, now)
 }
 
-// limit replaces an answer that the server mustn't keep. One client gets no more memory than it leaves to the others.
+// limit replaces an answer that the server mustn't keep, and otherwise reserves its memory.
 func (r *responses) limit(q *question, a *answer, now time.Time) *answer {
-	growth := a.bytes
-	if q.answer != nil {
-		growth -= q.answer.bytes
-	}
 	failed := route.Response{Status: a.status, Body: a.state.Error, Audit: a.audit}
 	switch {
 	case a.bytes > maxResponseBytes:
 		failed = withProblem(failed, http.StatusUnprocessableEntity, fmt.Sprintf("a followed response can have at most "+
 			"%d MiB; use a shorter range, a filter or a lower limit", maxResponseBytes>>20))
-	case growth > 0 && r.bytesOf[q.owner]+growth > maxHeldBytes-r.bytes-growth:
-		failed = withProblem(failed, http.StatusTooManyRequests, "the followed responses take too much memory; "+
-			"follow fewer or smaller ones")
+	case (q.answer == nil || a.memory() != q.answer.memory()) && !r.hub.reserve(q.memory, q.owner, a.memory()):
+		failed = withProblem(failed, http.StatusTooManyRequests, noMemory)
 	case !isPassing(a.status) || a.rows == nil || now.Sub(q.behindSince) < keepFailedFor:
 		return a
 	}
-	if q.answer != nil && q.answer.rows == nil {
+	if q.memory.Release(); q.answer != nil && q.answer.rows == nil {
 		return failedAnswer(q.answer, failed)
 	}
 	return failedAnswer(nil, failed)
@@ -218,10 +221,6 @@ func (r *responses) limit(q *question, a *answer, now time.Time) *answer {
 // caller holds r.mu.
 func (r *responses) show(q *question, a *answer, now time.Time) {
 	last := q.answer
-	if last != nil {
-		r.hold(q.owner, -last.bytes)
-	}
-	r.hold(q.owner, a.bytes)
 	q.answer = a
 	if since := q.outdatedSince(now); !since.Equal(a.state.OutdatedSince) {
 		q.answer = new(*a)

@@ -46,8 +46,21 @@ func (c *conn) hello(f *clientFrame) bool {
 		c.close(CloseUnauthorized, "the token is missing or invalid")
 		return false
 	}
+	if !c.takeShare() {
+		c.close(CloseTooMany, noMemory)
+		return false
+	}
 	c.welcome()
 	return true
+}
+
+// takeShare charges the connection to its client, who is known by now, and reports whether there was room.
+func (c *conn) takeShare() bool {
+	payer := c.client().payer()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.payer = payer
+	return c.holdSubscriptions(0)
 }
 
 func (c *conn) welcome() {
@@ -121,6 +134,7 @@ func (c *conn) subscribe(f *clientFrame) {
 	c.subs = append(c.subs, s)
 	c.mu.Unlock()
 	c.hub.stats.subscriptions.Inc()
+	c.hub.responses.count(s, 1)
 	if co.contain(func() { err = co.join(s, epoch, seq) }) {
 		c.closeFailed()
 		return
@@ -128,6 +142,7 @@ func (c *conn) subscribe(f *clientFrame) {
 	if err != nil {
 		c.release(s)
 		co.leave(s)
+		co.dropRefused()
 		c.refuse(f.ID, err, hadMasks)
 		return
 	}
@@ -161,6 +176,7 @@ func (c *conn) check(f *clientFrame) (interval time.Duration, p *Problem) {
 	}
 	c.mu.Lock()
 	count := len(c.subs)
+	hasRoom := c.holdSubscriptions(count + 1)
 	c.mu.Unlock()
 	switch {
 	case f.ID == "" || len(f.ID) > 64:
@@ -171,6 +187,8 @@ func (c *conn) check(f *clientFrame) (interval time.Duration, p *Problem) {
 	case count >= l.Subscriptions:
 		return 0, &Problem{Title: "Too many subscriptions", Status: 429,
 			Detail: fmt.Sprintf("a connection can have at most %d subscriptions", l.Subscriptions)}
+	case !hasRoom:
+		return 0, errNoMemory()
 	case interval < l.IntervalMin || interval > l.IntervalMax:
 		return 0, &Problem{Title: "Bad interval", Status: 422, Param: "interval_ms",
 			Detail: fmt.Sprintf("interval_ms must be %d to %d", l.IntervalMin.Milliseconds(), l.IntervalMax.Milliseconds())}

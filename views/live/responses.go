@@ -2,6 +2,7 @@ package live
 
 import (
 	"context"
+	"net/http"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -36,18 +37,17 @@ type responses struct {
 
 	mu        sync.Mutex
 	questions map[string]*question
-	bytes     int
-	bytesOf   map[string]int // by owner
-	changedAt time.Time      // of any source
+	changedAt time.Time // of any source
 	// These are from the last tick.
 	tickedAt, watermark time.Time
+	wasBacklog          bool
 	metrics             *metric.Set
 	shop                *query.Shop
 }
 
 func newResponses(h *Hub) *responses {
 	r := &responses{hub: h, changes: map[route.Follows]chan struct{}{}, questions: map[string]*question{},
-		bytesOf: map[string]int{}, cheap: newLane(100 * time.Millisecond), costly: newLane(5 * time.Second)}
+		cheap: newLane(100 * time.Millisecond), costly: newLane(5 * time.Second)}
 	for _, source := range []route.Follows{route.OnMetrics, route.OnOrders, route.OnAlerts, anySource} {
 		r.changes[source] = make(chan struct{}, 1)
 	}
@@ -143,7 +143,7 @@ func (r *responses) join(c *cohort, wanted *question) {
 		ctx, cancel := context.WithCancel(r.hub.ctx)
 		q, r.questions[wanted.key] = wanted, wanted
 		q.cohorts, q.wake, q.cancel = map[*cohort]struct{}{}, make(chan struct{}, 1), cancel
-		q.changedAt = r.changedAt
+		q.changedAt, q.subscribers, q.memory = r.changedAt, map[string]int{}, r.hub.memory.Lasting()
 		r.hub.wait.Go(func() { r.follow(ctx, q) })
 	}
 	q.asker, q.cohorts[c] = wanted.asker, struct{}{} // so that one client's full queue doesn't keep others waiting
@@ -161,16 +161,24 @@ func (r *responses) leave(c *cohort) {
 		return
 	}
 	q.cancel()
-	if delete(r.questions, q.key); q.answer != nil {
-		r.hold(q.owner, -q.answer.bytes)
-	}
+	q.memory.Release()
+	delete(r.questions, q.key)
 }
 
-// hold accounts for the memory of answers. The caller holds r.mu.
-func (r *responses) hold(owner string, bytes int) {
-	r.bytes += bytes
-	if r.bytesOf[owner] += bytes; r.bytesOf[owner] == 0 {
-		delete(r.bytesOf, owner)
+// count notes that a client has begun or ended a subscription, if that follows a route.
+func (r *responses) count(s *subscription, change int) {
+	if s.cohort.response == nil {
+		return
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	q, name := s.cohort.response.question, s.client.name
+	if q.subscribers[name] += change; q.subscribers[name] == 0 {
+		delete(q.subscribers, name)
+	}
+	isUnanswered := q.answer == nil || q.answer.status == http.StatusTooManyRequests
+	if isUnanswered && change > 0 && q.subscribers[name] == 1 {
+		q.owner = name // the first subscriber may have no room for it
 	}
 }
 

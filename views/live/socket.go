@@ -9,6 +9,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"slices"
 	"sync"
 	"time"
 
@@ -34,12 +35,18 @@ const sendBuffer = 64 << 10
 func (s *socket) write(frames []*frame) error {
 	s.cork.hold()
 	for _, f := range frames {
-		s.ws.EnableWriteCompression(len(f.data) >= s.limits.CompressionFloor)
-		if err := s.ws.WritePreparedMessage(f.prepared); err != nil {
+		if err := s.writeFrame(f); err != nil {
 			return errors.Join(err, s.cork.release(s.limits.WriteWithin))
 		}
 	}
 	return s.cork.release(s.limits.WriteWithin)
+}
+
+func (s *socket) writeFrame(f *frame) error {
+	if s.ws.EnableWriteCompression(f.size() >= s.limits.CompressionFloor); f.prepared != nil {
+		return s.ws.WritePreparedMessage(f.prepared)
+	}
+	return s.ws.WriteMessage(websocket.TextMessage, slices.Concat(f.data, f.page))
 }
 
 func (s *socket) ping(n pings) error {

@@ -4,6 +4,8 @@ import (
 	"strconv"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	"weir/internal/support/fair"
 )
 
 type stats struct {
@@ -36,6 +38,11 @@ func newStats(reg prometheus.Registerer) *stats {
 	}
 	if reg != nil {
 		reg.MustRegister(s.connections, s.subscriptions, s.cohorts, s.frames, s.bytes, s.merged, s.gaps, s.refused, s.failures, s.closes, s.refresh)
+		reg.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "weir_client_memory_ratio",
+			Help: "Used share of the memory for connections, subscriptions and answers."}, func() float64 {
+			used, total := fair.Memory.Usage()
+			return float64(used) / float64(total)
+		}))
 	}
 	return s
 }

@@ -58,7 +58,12 @@ func (h *Hub) Stream(w http.ResponseWriter, r *http.Request) {
 		h.refuseStream(w, p)
 		return
 	}
-	if code, why := h.admit(c); code != 0 {
+	code, why := h.admit(c)
+	if code == 0 && !c.takeShare() {
+		h.forget(c)
+		code, why = CloseTooMany, noMemory
+	}
+	if code != 0 {
 		status := http.StatusServiceUnavailable
 		if code == CloseTooMany {
 			status = http.StatusTooManyRequests
@@ -175,14 +180,16 @@ func (e *events) write(frames []*frame) error {
 			e.buf.WriteString(formatPositions(e.at))
 			e.buf.WriteByte('\n')
 		}
-		e.event(f.data)
+		e.event(f.data, f.page)
 	}
 	return e.send(e.limits.WriteWithin)
 }
 
-func (e *events) event(data []byte) {
+func (e *events) event(data ...[]byte) {
 	e.buf.WriteString("data: ")
-	e.buf.Write(data) // JSON on one line
+	for _, part := range data { // of JSON on one line
+		e.buf.Write(part)
+	}
 	e.buf.WriteString("\n\n")
 }
 

@@ -68,7 +68,9 @@ func (h *Hub) dropCohorts(now time.Time) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for _, c := range h.cohorts {
-		c.mu.Lock()
+		if !c.mu.TryLock() { // a slow refresh mustn't hold up the hub
+			continue
+		}
 		expired := len(c.subs)+c.joining == 0 && now.Sub(c.idleSince) > c.linger()
 		c.forgetSteps(now)
 		c.mu.Unlock()
@@ -98,6 +100,7 @@ func (h *Hub) drop(c *cohort) {
 		h.responses.leave(c)
 	}
 	delete(h.cohorts, c.key)
+	c.memory.Release()
 	if h.cohortsOf[c.client]--; h.cohortsOf[c.client] <= 0 {
 		delete(h.cohortsOf, c.client)
 	}

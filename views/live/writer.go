@@ -23,11 +23,12 @@ func (c *conn) take() (batch []*frame, control pings, closing bool) {
 	}
 	control, c.control = c.control, pings{}
 	n, size := 0, 0
-	for n < len(c.queue) && n < batchFrames && (n == 0 || size+len(c.queue[n].data) <= batchBytes) {
-		size += len(c.queue[n].data)
+	for n < len(c.queue) && n < batchFrames && (n == 0 || size+c.queue[n].size() <= batchBytes) {
+		size += c.queue[n].size()
 		n++
 	}
-	batch, c.queued = c.queue[:n:n], c.queued-size
+	batch, c.queued, c.writingSince = slices.Clone(c.queue[:n]), c.queued-size, time.Now()
+	clear(c.queue[:n]) // or the rest of the queue would keep them in memory
 	if c.queue = c.queue[n:]; len(c.queue) == 0 {
 		c.queue = nil // give the memory of a burst back
 	}
@@ -41,14 +42,17 @@ func (c *conn) take() (batch []*frame, control pings, closing bool) {
 func (c *conn) rest() (missed []*subscription, over bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	c.writingSince = time.Time{}
 	switch {
 	case len(c.queue) > 0 || c.closing || c.closeCode != 0 || c.control.due || c.control.pong != nil:
 		return nil, false
-	case c.behind:
+	case c.behind && !c.isStarved:
 		c.behind = false
 		return slices.Clone(c.subs), false
 	}
-	c.writing = false
+	if c.writing = false; !c.behind {
+		c.starvedSince = time.Time{}
+	}
 	return nil, true
 }
 
@@ -72,6 +76,9 @@ func (c *conn) writeAll() {
 				c.lost(err)
 				return
 			}
+			c.mu.Lock()
+			c.hold(-memoryOf(batch))
+			c.mu.Unlock()
 			continue
 		}
 		missed, over := c.rest()
@@ -98,7 +105,7 @@ func (c *conn) write(batch []*frame, control pings) error {
 	}
 	size := 0
 	for _, f := range batch {
-		size += len(f.data)
+		size += f.size()
 		for _, p := range f.pushes {
 			p.Sent()
 		}
@@ -141,8 +148,12 @@ func (c *conn) finish() {
 }
 
 func (c *conn) shut() {
+	c.closeWire()
+	close(c.ended)
+}
+
+func (c *conn) closeWire() {
 	if err := c.wire.close(); err != nil {
 		c.hub.log.Debug("closing a live connection", "session", c.session, "error", err)
 	}
-	close(c.ended)
 }

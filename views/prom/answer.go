@@ -15,6 +15,7 @@ import (
 	"github.com/prometheus/prometheus/promql/parser"
 	"github.com/prometheus/prometheus/util/annotations"
 
+	"weir/internal/support/fair"
 	"weir/views/query"
 )
 
@@ -55,6 +56,8 @@ func (s *server) apiErrorOf(err error) *apiError {
 		return known
 	case errors.As(err, &notReady):
 		return &apiError{http.StatusServiceUnavailable, "unavailable", notReady.Error()}
+	case errors.Is(err, fair.ErrNoMemory):
+		return &apiError{http.StatusTooManyRequests, "unavailable", fair.ErrNoMemory.Error()}
 	case errors.As(err, &tooMany):
 		return &apiError{http.StatusUnprocessableEntity, "execution", err.Error()}
 	case errors.As(err, &timeout), errors.Is(err, context.DeadlineExceeded):
@@ -104,7 +107,7 @@ func (s *server) respond(w http.ResponseWriter, r *http.Request, data any, warni
 	w.Header().Set("Content-Type", "application/json")
 	w.Header().Set("Cache-Control", "no-store")
 	w.Header().Set("X-Content-Type-Options", "nosniff")
-	if code == http.StatusServiceUnavailable {
+	if code == http.StatusServiceUnavailable || code == http.StatusTooManyRequests {
 		w.Header().Set("Retry-After", "1")
 	}
 	w.WriteHeader(code)

@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/prometheus/storage"
 	"github.com/prometheus/prometheus/util/annotations"
 
+	"weir/internal/support/fair"
 	"weir/topology/event"
 )
 
@@ -104,8 +105,16 @@ func (s *server) run(ctx context.Context, r *http.Request, at times, prepare pre
 	if cut {
 		out.Warnings.Add(errTruncated)
 	}
+	if matrix, ok := value.(promql.Matrix); ok {
+		if err := fair.Reserve(ctx, matrix.TotalSamples()*sampleBytes); err != nil {
+			return nil, nil, err
+		}
+	}
 	return result{value.Type(), appendValue(nil, value)}, s.partial(out.Warnings), nil
 }
+
+// sampleBytes is the memory of a sample in a result, with the three copies of its JSON.
+const sampleBytes = 100
 
 var errTruncated = errors.New("results truncated due to limit")
 

@@ -355,3 +355,20 @@ func (t *Table) Closing(before event.UnixMilli) ([]Bucket, error) {
 	}
 	return out, nil
 }
+
+// Bytes estimates the table's memory.
+func (t *Table) Bytes() (bytes int) {
+	const bucketBytes, groupBytes, cellBytes = 300, 100, 250
+	for _, groups := range t.buckets {
+		bytes += bucketBytes
+		for labels, g := range groups {
+			bytes += groupBytes + len(labels)
+			for _, cell := range g.cells {
+				if cell != nil {
+					bytes += cellBytes + len(cell.Distinct) + len(cell.Quantiles) + groupBytes*len(cell.Top)
+				}
+			}
+		}
+	}
+	return bytes
+}

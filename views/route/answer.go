@@ -174,6 +174,10 @@ func (a *answer) finish(r *http.Request) {
 	if a.status == 0 {
 		a.status = http.StatusOK
 	}
+	// The encoder's buffer is held too, for as long as the client takes to read.
+	if size := a.body.Len(); size > requestBytes/4 && !hasMemory(r.Context(), a.ResponseWriter, 2*size) {
+		return
+	}
 	a.ResponseWriter.WriteHeader(a.status)
 	_, _ = a.ResponseWriter.Write(a.body.Bytes()) // an error is the client's: it is gone
 }

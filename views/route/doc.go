@@ -7,6 +7,7 @@
 //	sender.go       checks who may send events
 //	audit.go        records changes, exports and views of personal data
 //	limiter.go      queues each client's queries
+//	memory.go       charges a request's memory to its client
 //	idempotency.go  repeats a write's response instead of the write
 //	input.go        gives a handler the raw request; page.go has cursors
 //	mask.go         masks personal data in responses; privacy.go reveals the masks in requests

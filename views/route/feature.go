@@ -156,7 +156,7 @@ func (r Router) Handle(minRole access.Role, pattern string, h http.Handler) {
 func (r Router) HandleForMasked(minRole access.Role, pattern string, h http.Handler) {
 	if s := r.server; h != nil {
 		s.routes[pattern] = declared{minRole: minRole}
-		s.mux.Handle(pattern, s.gate(s.limitQueries(h)))
+		s.mux.Handle(pattern, s.gate(s.budgeted(s.limitQueries(h))))
 	}
 }
 

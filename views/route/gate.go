@@ -21,7 +21,7 @@ type gatedMux struct{ s *Server }
 
 // HandleFunc implements humago.Mux.
 func (m gatedMux) HandleFunc(pattern string, h func(http.ResponseWriter, *http.Request)) {
-	m.s.mux.Handle(pattern, m.s.gate(m.s.limitQueries(m.s.answers(http.HandlerFunc(h)))))
+	m.s.mux.Handle(pattern, m.s.gate(m.s.budgeted(m.s.limitQueries(m.s.answers(http.HandlerFunc(h))))))
 }
 
 // ServeHTTP implements humago.Mux.

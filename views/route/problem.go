@@ -11,6 +11,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"weir/internal/support/fair"
 	"weir/views/panics"
 	"weir/views/query"
 )
@@ -29,6 +30,9 @@ func (s *Server) Problem(err error) error {
 	}
 	if errors.Is(err, context.Canceled) { // the client has gone, so there is nothing to log
 		return huma.Error503ServiceUnavailable("the request was cancelled")
+	}
+	if errors.Is(err, fair.ErrNoMemory) {
+		return TryAgain(huma.Error429TooManyRequests(fair.ErrNoMemory.Error()))
 	}
 	var stale *query.NotReadyError
 	if errors.As(err, &stale) {

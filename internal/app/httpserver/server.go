@@ -134,6 +134,7 @@ func (l *boundedListener) Accept() (net.Conn, error) {
 		open, file := l.open.Add(1), fileNumber(conn)
 		if open <= l.limit && (file < l.files-l.spareFiles() || open <= leastConnections) {
 			crowded := file >= l.files-2*l.spareFiles() && open > leastConnections
+			limitUnsent(conn)
 			return &boundedConn{TCPConn: conn, listener: l, crowded: crowded}, nil
 		}
 		l.open.Add(-1)

@@ -14,6 +14,7 @@ import (
 
 	"weir/configs"
 	"weir/internal/app/env"
+	"weir/internal/support/fair"
 	"weir/topology/engine"
 )
 
@@ -21,12 +22,14 @@ import (
 const heapShare = 0.85
 
 // LimitMemory sets Go's memory limit below the container's, so that garbage is collected before the process is killed.
-// It also shrinks the engine's caches to fit. $GOMEMLIMIT takes precedence over the container's limit.
+// It also fits the engine's caches and the clients' budget to that limit. $GOMEMLIMIT takes precedence over the
+// container's limit.
 func LimitMemory(e *env.Env) {
 	limit, err := memlimit.Set(memlimit.WithRatio(heapShare))
 	if err != nil {
 		e.Logger.Debug("no memory limit of a container found", "error", err)
 	}
+	fair.Memory.SetTotal(clientBudget(limit))
 	if limit == math.MaxInt64 {
 		return
 	}
@@ -34,6 +37,18 @@ func LimitMemory(e *env.Env) {
 	if !e.IsGiven("cache_bytes") {
 		e.CacheBytes = min(e.CacheBytes, max(configs.Bytes(engine.Fit(engine.MostCache)), 1<<20))
 	}
+}
+
+// clientBudget returns how much memory clients may make the process hold: a quarter of Go's limit or, without one, of
+// the machine's memory.
+func clientBudget(limit int64) int {
+	const most = 2 << 30
+	if machine, err := memlimit.FromSystem(); limit <= 0 || limit == math.MaxInt64 {
+		if limit = int64(machine); err != nil {
+			return most
+		}
+	}
+	return int(min(limit/4, most))
 }
 
 // UpCache is the default size of each group's row cache in `weir up`. It can be small, because LevelDB's files are in

@@ -21,6 +21,7 @@ import (
 
 	"weir/internal/figures/facts"
 	"weir/internal/figures/facts/stored"
+	"weir/internal/support/tasks"
 	"weir/topology/client"
 	"weir/views/sink"
 )
@@ -114,6 +115,7 @@ func (db *DB) Query(ctx context.Context, sql string, params Params, each func(ro
 		"cancel_http_readonly_queries_on_client_close": {"1"}, "max_query_size": {"4194304"},
 		"use_skip_indexes_if_final_exact_mode":        {"1"}, // or an index could skip the row that replaces another
 		"do_not_merge_across_partitions_select_final": {"1"}}
+	defer tasks.Delegating(ctx)()
 	return db.run(ctx, sql, params, settings,
 		func(body io.Reader) error { return readRows(bufio.NewReader(body), each) })
 }

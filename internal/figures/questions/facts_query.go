@@ -13,6 +13,7 @@ import (
 	"weir/internal/figures/facts/figures"
 	"weir/internal/figures/facts/scan"
 	"weir/internal/support/bodies"
+	"weir/internal/support/fair"
 	"weir/views/query"
 	"weir/views/route"
 )
@@ -61,6 +62,9 @@ type FactRow struct {
 	Exponent *int              `json:"exponent,omitempty" doc:"decimal places of the currency"`
 }
 
+// The memory of a FactRow while it is encoded, and what each label or value adds to it.
+const factRowBytes, factCellBytes = 700, 100
+
 type factRowsOutput struct{ Body FactRows }
 
 func (s *Routes) queryFacts(ctx context.Context, in *factsInput) (*factRowsOutput, error) {
@@ -78,6 +82,9 @@ func (s *Routes) queryFacts(ctx context.Context, in *factsInput) (*factRowsOutpu
 		return nil, err
 	}
 	result, err := r.Run(ctx, q)
+	if err == nil {
+		err = fair.Reserve(ctx, len(result.Groups)*(factRowBytes+factCellBytes*(len(q.Values)+len(result.By))))
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -59,7 +59,7 @@ var stores = []store{
 		internal/figures/questions.overviewCache views.linkPace views/monitors.Watcher
 		views/assessments.waiting views/coverage views/election views/ledger.Service views/ledger.Watcher
 		views/ledger.queriedCounts
-		views/live.batches views/live.meter
+		views/live.batches views/live.meter internal/support/fair
 		views/live.shares views/live.StatusTopics views/query.commonestCurrency views/signin views/sink.Health
 		views/status views/tokens views/verdict/push.tables views/verdict/push.Service views/webhook.Sender
 		views/webhook.turnstile internal/shops/settings views/tokens.Invitation

@@ -12,6 +12,7 @@ import (
 
 	"weir/internal/figures/facts"
 	"weir/internal/figures/facts/firstpage"
+	"weir/internal/support/fair"
 )
 
 const (
@@ -56,7 +57,7 @@ type entry struct {
 	timer        *time.Timer // drops the entry
 	isDropped    bool
 
-	turn chan struct{} // a lock for the other fields, which a request can stop waiting for
+	turn *fair.Slots // a lock for the other fields, which a request can stop waiting for
 
 	isRepeated bool
 	result     *facts.Result // nil if it is too large
@@ -89,10 +90,11 @@ func (c *Cache) run(ctx context.Context, e Engine, src facts.Source, q facts.Que
 		return result, err
 	}
 	n := c.entryFor(key, q.Period)
-	if err := e.await(ctx, n.turn); err != nil {
+	release, err := e.await(ctx, n.turn, "") // under one name, so that there is no second slot
+	if err != nil {
 		return facts.Result{}, err
 	}
-	defer func() { <-n.turn }()
+	defer release()
 	defer c.account(n)
 	extent := src.Extent()
 	if n.rates.differFrom(e.Exchange) {
@@ -163,7 +165,7 @@ func (c *Cache) entryFor(key string, p facts.Period) (best *entry) {
 		if c.entries == nil {
 			c.entries = map[string][]*entry{}
 		}
-		n := &entry{key: key, reach: reach(p), turn: make(chan struct{}, 1)}
+		n := &entry{key: key, reach: reach(p), turn: fair.NewSlots(1)}
 		n.timer = time.AfterFunc(keptFor, func() {
 			c.mu.Lock()
 			defer c.mu.Unlock()

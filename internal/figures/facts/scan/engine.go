@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"weir/internal/figures/facts"
+	"weir/internal/support/fair"
+	"weir/internal/support/tasks"
 	"weir/views/query"
 )
 
@@ -18,6 +20,7 @@ const (
 	DefaultMemory  = 128 << 20
 	DefaultTimeout = 30 * time.Second
 
+	leastMemory   = 32 << 20
 	maxBy         = 8
 	maxValues     = 64
 	maxConditions = 512
@@ -25,10 +28,12 @@ const (
 )
 
 // slots limits how many queries run at once, so that they leave memory and cores for the rest of the process.
-var slots = make(chan struct{}, min(max(runtime.GOMAXPROCS(0)/2, 2), 4))
+var slots = fair.NewSlots(slotsPerClient)
+
+var slotsPerClient = min(max(runtime.GOMAXPROCS(0)/2, 2), 4)
 
 // updateSlots does the same for updates of trackers, which must not wait for long scans.
-var updateSlots = make(chan struct{}, cap(slots))
+var updateSlots = fair.NewSlots(slotsPerClient)
 
 // Engine runs queries. The zero value has the default limits and no exchange rates. An error that the asker can fix is
 // a *query.ParamError.
@@ -41,15 +46,24 @@ type Engine struct {
 	tracks bool // plans must be able to take rows back
 }
 
-// stateLimit returns the memory for groups, sets and results. The rest is for the block being read.
-func (e Engine) stateLimit() int { return cmp.Or(e.Memory, DefaultMemory) / 8 * 5 }
+// stateLimit returns the memory for groups, sets and results. The rest is for the block being read. On a small server,
+// all slots together get about as much as the clients' budget, and a large query takes more passes.
+func (e Engine) stateLimit() int {
+	_, budget := fair.Memory.Usage()
+	return cmp.Or(e.Memory, min(DefaultMemory, max(leastMemory, budget/(slotsPerClient+1)))) / 8 * 5
+}
 
-// Run answers a query. A source that is a Database does the work itself.
-func (e Engine) Run(ctx context.Context, src facts.Source, q facts.Query) (facts.Result, error) {
+// Run answers a query, and charges the result to the request's client. A source that is a Database does the work
+// itself.
+func (e Engine) Run(ctx context.Context, src facts.Source, q facts.Query) (result facts.Result, err error) {
 	if e.Cache != nil {
-		return e.Cache.run(ctx, e, src, q)
+		result, err = e.Cache.run(ctx, e, src, q)
+	} else {
+		result, _, err = e.scan(ctx, src, q)
 	}
-	result, _, err := e.scan(ctx, src, q)
+	if err == nil {
+		err = fair.Reserve(ctx, sizeOf(&result))
+	}
 	return result, err
 }
 
@@ -72,29 +86,29 @@ func (e Engine) scan(ctx context.Context, src facts.Source, q facts.Query) (resu
 	return result, p.converter.used(), err
 }
 
-// await waits for a free slot, and takes it.
-func (e Engine) await(ctx context.Context, slots chan<- struct{}) error {
-	select {
-	case slots <- struct{}{}:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(cmp.Or(e.Timeout, DefaultTimeout)):
-		return &query.ParamError{Param: "query", Status: http.StatusServiceUnavailable,
+// await waits for a free slot, and takes it. The wait doesn't count as the request's work.
+func (e Engine) await(ctx context.Context, slots *fair.Slots, client string) (release func(), err error) {
+	limited, cancel := context.WithTimeout(ctx, cmp.Or(e.Timeout, DefaultTimeout))
+	defer cancel()
+	release, err = slots.Acquire(limited, client, func() func() { return tasks.Waiting(ctx) })
+	if err != nil && ctx.Err() == nil {
+		return nil, &query.ParamError{Param: "query", Status: http.StatusServiceUnavailable,
 			Detail: "the server is busy with other queries; try again shortly"}
 	}
+	return release, err
 }
 
-// admit waits for a free slot, and runs the work under the deadline.
-func (e Engine) admit(parent context.Context, slots chan struct{}, work func(context.Context) error) error {
-	if err := e.await(parent, slots); err != nil {
+// admit waits for the client's turn, and runs the work under the deadline.
+func (e Engine) admit(parent context.Context, slots *fair.Slots, work func(context.Context) error) error {
+	release, err := e.await(parent, slots, fair.Client(parent))
+	if err != nil {
 		return err
 	}
-	defer func() { <-slots }()
+	defer release()
 	timeout := cmp.Or(e.Timeout, DefaultTimeout)
 	ctx, cancel := context.WithTimeout(parent, timeout)
 	defer cancel()
-	err := work(ctx)
+	err = work(ctx)
 	if errors.Is(err, context.DeadlineExceeded) && parent.Err() == nil {
 		return invalid("from", "the query took longer than %s; use a shorter range, or fewer fields and values",
 			timeout)

@@ -14,6 +14,7 @@ import (
 
 	"weir/internal/figures/facts"
 	"weir/internal/figures/facts/factstest"
+	"weir/internal/support/fair"
 	"weir/topology/event"
 	"weir/views/query"
 )
@@ -229,9 +230,17 @@ func TestQueriesPastTheirLimitsAreRefused(t *testing.T) {
 	_, err = ask(hurried, watched{src, func(ctx context.Context) { <-ctx.Done() }}, "")
 	wantRefusal(t, err, "use a shorter range")
 
-	for range cap(slots) {
-		slots <- struct{}{}
-		t.Cleanup(func() { <-slots })
+	for range slotsPerClient {
+		release, err := slots.Acquire(t.Context(), "", nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(release)
+	}
+	other, end := fair.Memory.Begin(t.Context(), "another client")
+	defer end()
+	if _, err := (Engine{}).Run(other, src, facts.Query{}); err != nil {
+		t.Errorf("another client's query returned %v", err)
 	}
 	_, err = ask(hurried, src, "")
 	wantRefusal(t, err, "busy")

@@ -1,0 +1,146 @@
+package live_test
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"weir/internal/support/fair"
+	"weir/views/live"
+)
+
+// withBudget gives clients little memory during a test, and checks that they have returned all of it afterwards.
+func withBudget(t *testing.T, bytes int) {
+	before, total := fair.Memory.Usage()
+	fair.Memory.SetTotal(before + bytes)
+	t.Cleanup(func() {
+		if used, _ := fair.Memory.Usage(); used != before {
+			t.Errorf("%d bytes were never returned", used-before)
+		}
+		fair.Memory.SetTotal(total)
+	})
+}
+
+// many gives n figures the same stub, and returns their requests.
+func (s *site) many(n int, change func(*stub)) (requests []string) {
+	for i := range n {
+		s.edit(fmt.Sprint(i), change)
+		requests = append(requests, fmt.Sprint("/v1/figures/", i))
+	}
+	return requests
+}
+
+func TestOneClientGetsOnlyItsShareOfMemory(t *testing.T) {
+	withBudget(t, 8<<20)
+	inSite(t, func(t *testing.T, s *site) {
+		large := strings.Repeat("x", 200<<10)
+		requests := s.many(20, func(p *stub) { p.body = large })
+		greedy, statuses := s.followAs("greedy", requests...), map[int]int{}
+		for _, request := range requests {
+			statuses[greedy.State(request).Status]++
+		}
+		if statuses[http.StatusOK] < 3 || statuses[http.StatusTooManyRequests] < 10 || len(statuses) != 2 {
+			t.Errorf("the subscriptions have the statuses %v", statuses)
+		}
+		s.set("a", large)
+		if got := s.followAs("wall", figure).State(figure); got.Body() != large {
+			t.Errorf("the next client gets %d %s", got.Status, got.Problem)
+		}
+		greedy.Close()
+		time.Sleep(10 * time.Second)
+		if got := s.followAs("greedy", requests[19]).State(requests[19]); got.Body() != large {
+			t.Errorf("after closing the others, it gets %d %s", got.Status, got.Problem)
+		}
+	})
+}
+
+func TestStuckConnectionsMakeWayForOneThatReads(t *testing.T) {
+	withBudget(t, 8<<20)
+	inSite(t, func(t *testing.T, s *site) {
+		large := strings.Repeat("x", 300<<10)
+		s.set("a", large)
+		reader, all := s.followAs("ann"), make([]*client, 8)
+		for i := range all {
+			stuck := clientOn(t, s.pipe(t))
+			stuck.send(map[string]any{"type": "hello", "token": "ann"})
+			if _, _, err := stuck.ws.ReadMessage(); err != nil { // the welcome, and nothing after it
+				t.Fatal(err)
+			}
+			all[i] = stuck
+		}
+		for _, stuck := range all {
+			stuck.sub("a", figure, 100, nil)
+		}
+		time.Sleep(time.Second)
+		if used, total := fair.Memory.Usage(); used > total/2 {
+			t.Errorf("one client holds %d of %d bytes", used, total)
+		}
+		began := time.Now()
+		if got := s.followAs("wall", figure).State(figure); got.Body() != large || time.Since(began) > time.Second {
+			t.Errorf("another client waits %v", time.Since(began))
+		}
+		time.Sleep(live.DefaultLimits().BehindFor / 3)
+		must(t, reader.Follow(figure))
+		if time.Sleep(time.Second); reader.State(figure).Body() != large {
+			t.Errorf("the same client's reading connection gets %s", reader.State(figure).Problem)
+		}
+	})
+}
+
+func TestAWallIsNotSlowedByAClientThatFollowsItsFigureFirst(t *testing.T) {
+	inSite(t, func(t *testing.T, s *site) {
+		s.edit("a", func(p *stub) { p.cost = 20 * time.Millisecond })
+		s.followAs("greedy", append(s.many(200, func(p *stub) { p.cost = 80 * time.Millisecond }), figure)...)
+		wall := s.followAs("wall", figure)
+		time.Sleep(2 * time.Second)
+		for orders := range 50 {
+			s.set("a", orders)
+			if time.Sleep(time.Second); wall.State(figure).Body() != float64(orders) {
+				t.Fatalf("a second after order %d, the wall shows %v", orders, wall.State(figure).Body())
+			}
+		}
+	})
+}
+
+func TestAWholePageIsCurrentSoonAfterAFault(t *testing.T) {
+	for fault, begin := range map[string]func(*stub){
+		"slow ClickHouse": func(p *stub) { p.delegates = 15 * time.Second },
+		"timeouts":        func(p *stub) { p.cost, p.status = 15*time.Second, http.StatusServiceUnavailable },
+	} {
+		t.Run(fault, func(t *testing.T) {
+			inSite(t, func(t *testing.T, s *site) {
+				requests := s.many(29, func(p *stub) { p.cost = time.Millisecond })
+				page := s.follow(requests...)
+				s.many(29, begin)
+				for range 200 {
+					s.set("a", time.Now())
+					time.Sleep(time.Second)
+				}
+				s.many(29, func(p *stub) { *p = stub{body: "current", cost: time.Millisecond} })
+				s.set("a", 0)
+				time.Sleep(15*time.Second + 6*time.Second) // the last slow request ends first
+				for _, request := range requests {
+					if got := page.State(request); got.Body() != "current" {
+						t.Fatalf("%s shows %v", request, got.Body())
+					}
+				}
+			})
+		})
+	}
+}
+
+func TestAQuestionThatIsSlowInClickHousePausesInBetween(t *testing.T) {
+	inSite(t, func(t *testing.T, s *site) {
+		s.edit("a", func(p *stub) { p.delegates = 500 * time.Millisecond })
+		s.follow(figure)
+		for orders := range 600 {
+			s.set("a", orders)
+			time.Sleep(100 * time.Millisecond)
+		}
+		if n := s.asked("a"); n < 10 || n > 16 {
+			t.Errorf("it was asked %d times in a minute", n)
+		}
+	})
+}
