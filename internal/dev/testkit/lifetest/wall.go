@@ -9,6 +9,7 @@ import (
 	"os"
 	"reflect"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -27,6 +28,13 @@ var wallQuestions = []string{
 	"/v1/orders?limit=10",
 }
 
+// wallTopics are the other kinds of subscription. Each is compared with one that is opened afresh.
+var wallTopics = []string{
+	"metrics/orders?window=1d&from=now-30d/1d", "metrics/revenue?window=all&from=now-30d/1d&by=country",
+	"metrics/total_sales?window=day&from=now-30d/1d", "facts/orders?by=country", "alerts", "cases", "assessments",
+	"orders/o-0", "orders?id=o-1&id=o-2", "status",
+}
+
 // followedWithin is how soon the wall must show a change. It is too short for the timers that would hide a lost signal.
 const followedWithin = 4 * time.Second
 
@@ -39,6 +47,40 @@ func (l *life) openWall(string) {
 	for _, request := range wallQuestions {
 		must(l.T, l.wall.Follow(request))
 	}
+}
+
+// topicDifference compares the wall's topics with new subscriptions. Their interval differs from all earlier ones, so
+// that the server reads their rows again.
+func (d *dice) topicDifference() string {
+	d.comparisons++
+	fresh := &livetest.Client{Server: d.wall.Server, Token: secret, Dial: d.wall.Dial, IntervalMS: 100 + d.comparisons}
+	must(d.T, fresh.Connect())
+	defer fresh.Close()
+	for _, topic := range wallTopics {
+		must(d.T, fresh.Follow(topic))
+	}
+	time.Sleep(followedWithin / 8)
+	rowsOf := func(topic string, s livetest.State) map[string]any {
+		rows := map[string]any{}
+		for key, raw := range s.Rows {
+			var row any
+			if topic != "status" { // its values are measurements, which differ from second to second
+				must(d.T, json.Unmarshal(raw, &row))
+			}
+			rows[key] = withoutClocks(row)
+		}
+		return rows
+	}
+	for _, topic := range wallTopics {
+		got, want := d.wall.State(topic), fresh.State(topic)
+		if got.IsRefused && got.Status == http.StatusServiceUnavailable { // like /live.js, it tries again
+			must(d.T, d.wall.Connect())
+		}
+		if a, b := rowsOf(topic, got), rowsOf(topic, want); got.Status != http.StatusOK || !reflect.DeepEqual(a, b) {
+			return fmt.Sprintf("%s has status %d, and shows\n%v\ninstead of\n%v", topic, got.Status, a, b)
+		}
+	}
+	return ""
 }
 
 func (l *life) closeWall() {
@@ -57,8 +99,13 @@ func (l *life) checkWall() {
 	} else if err != nil {
 		must(l.T, l.wall.Connect())
 	}
+	l.awaitNone(l.wallDifference)
+}
+
+// awaitNone fails unless a difference is gone within followedWithin.
+func (l *life) awaitNone(find func() string) {
 	for deadline := time.Now().Add(followedWithin); ; time.Sleep(followedWithin / 8) {
-		difference := l.wallDifference()
+		difference := find()
 		if difference == "" {
 			return
 		}
@@ -117,9 +164,15 @@ func PlayAtRandom(t *testing.T, seed uint64, rounds int, command Command) {
 		time.Sleep(time.Minute) // until the watermark is known
 		l.openWall("")
 		defer l.closeWall()
+		for _, topic := range wallTopics {
+			must(t, l.wall.Follow(topic))
+		}
 		// Each round has every kind of step.
 		kinds := []func(){d.order, d.order, d.order, d.order, d.correct, d.correct, d.correct, d.importOrUndo,
-			d.importOrUndo, d.erase, d.reconnect, d.reconnect, d.restart, d.wait}
+			d.importOrUndo, d.erase, d.reconnect, d.reconnect, d.restart, d.wait, d.testCards, d.closeForDays}
+		if rounds > 1 {
+			kinds = append(kinds, d.quietDay)
+		}
 		for step := range rounds * len(kinds) {
 			if step%len(kinds) == 0 {
 				d.Shuffle(len(kinds), func(i, j int) { kinds[i], kinds[j] = kinds[j], kinds[i] })
@@ -127,6 +180,7 @@ func PlayAtRandom(t *testing.T, seed uint64, rounds int, command Command) {
 			kinds[step%len(kinds)]()
 			time.Sleep(committedWithin)
 			l.checkWall()
+			l.awaitNone(d.topicDifference)
 		}
 	})
 }
@@ -135,7 +189,7 @@ func PlayAtRandom(t *testing.T, seed uint64, rounds int, command Command) {
 type dice struct {
 	*life
 	*rand.Rand
-	orders, events int
+	orders, events, comparisons int
 }
 
 func (d *dice) send(order int, kind string, age time.Duration, fields string) {
@@ -200,10 +254,46 @@ func (d *dice) reconnect() {
 	must(d.T, d.wall.Connect())
 }
 
-func (d *dice) restart() {
-	d.Log("restart")
-	d.weir.stop()
-	d.weir.start()
+// testCards tries many cards from one device, which raises an alert and opens a case.
+func (d *dice) testCards() {
+	d.Log("card testing")
+	const client = `"client":{"device_id":"tester", "ip":"203.0.113.7"}`
+	for range 12 {
+		order := fmt.Sprintf(`"customer_id":"tester", "total":"1.00", %s`, client)
+		payment := fmt.Sprintf(`"payment_id":"p-%d", "amount":"1.00", "card":{"fingerprint":"card-%[1]d"}`, d.orders)
+		d.weir.post("/v1/decide", fmt.Appendf(nil, `{"order":{"order_id":"o-%d", "currency":"EUR", %s},
+			"payment":{"currency":"EUR", %s}}`, d.orders, order, payment))
+		d.send(d.orders, "order.created", 0, order)
+		d.send(d.orders, "payment.failed", 0, payment+", "+client)
+		d.orders++
+	}
+	d.awaitNone(func() string {
+		if time.Sleep(committedWithin); len(d.wall.State("alerts").Rows) == 0 || len(d.wall.State("cases").Rows) < 2 {
+			return "the wall has no alert and case for the card tester"
+		}
+		return ""
+	})
 }
+
+func (d *dice) restart() { d.restartAfter(0) }
+
+func (d *dice) closeForDays() { d.restartAfter(time.Duration(1+d.IntN(3)) * 24 * time.Hour) }
+
+// restartAfter stops weir for a while. The wall subscribes again as soon as the port is open, before the tables are.
+func (d *dice) restartAfter(pause time.Duration) {
+	d.Log("restart after", pause)
+	d.weir.stop()
+	time.Sleep(pause)
+	var connecting sync.WaitGroup
+	connecting.Go(func() {
+		for deadline := time.Now().Add(time.Minute); d.wall.Connect() != nil && time.Now().Before(deadline); {
+			time.Sleep(time.Millisecond)
+		}
+	})
+	d.weir.start()
+	connecting.Wait()
+}
+
+func (d *dice) quietDay() { time.Sleep(26 * time.Hour) }
 
 func (d *dice) wait() { time.Sleep(2 * time.Minute) }

@@ -23,7 +23,11 @@ import (
 type Client struct {
 	Server string // such as http://127.0.0.1:8080
 	Token  string
-	Dial   func(ctx context.Context, network, address string) (net.Conn, error) // may be nil
+
+	// IntervalMS is 0 for the default. Subscriptions with different intervals are computed separately.
+	IntervalMS int
+
+	Dial func(ctx context.Context, network, address string) (net.Conn, error) // may be nil
 
 	ws    *websocket.Conn
 	ended chan struct{}
@@ -129,7 +133,8 @@ func (c *Client) subscribe(id int) error {
 	c.mu.Unlock()
 	topic, query, _ := strings.Cut(s.request, "?")
 	filter, err := url.ParseQuery(query)
-	f := map[string]any{"type": "sub", "id": strconv.Itoa(id), "topic": topic, "filter": filter}
+	f := map[string]any{"type": "sub", "id": strconv.Itoa(id), "topic": topic, "filter": filter,
+		"interval_ms": c.IntervalMS}
 	if s.epoch != "" {
 		f["resume"] = map[string]any{"epoch": s.epoch, "seq": s.Seq}
 	}
