@@ -82,11 +82,12 @@ func (s *Routes) queryFacts(ctx context.Context, in *factsInput) (*factRowsOutpu
 		return nil, err
 	}
 	result, err := r.Run(ctx, q)
-	if err == nil {
-		err = fair.Reserve(ctx, len(result.Groups)*(factRowBytes+factCellBytes*(len(q.Values)+len(result.By))))
-	}
 	if err != nil {
 		return nil, err
+	}
+	rowBytes := factRowBytes + factCellBytes*(len(q.Values)+len(result.By))
+	if err := fair.Reserve(ctx, len(result.Groups)*rowBytes); err != nil {
+		return nil, s.Problem(err)
 	}
 	if len(result.Groups) < result.Total {
 		r.Warn("Only the first %d of %d rows are shown.", len(result.Groups), result.Total)
