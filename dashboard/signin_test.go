@@ -149,3 +149,38 @@ func TestBrowserReconnectsWhileItsSessionIsActive(t *testing.T) {
 		t.Errorf("the page navigated to %s, want /", at)
 	}
 }
+
+func TestBrowserKeepsAWallSignedIn(t *testing.T) {
+	var tokens access.Tokens
+	token, secret, err := access.NewToken("office", access.Viewer, "ops", time.Time{}, time.Now())
+	if err != nil {
+		t.Fatal(err)
+	}
+	tokens.Put(token)
+	var hoursAhead, connections atomic.Int64
+	auth, err := signin.New(signin.Config{Tokens: &tokens, Lifetime: time.Hour, SealTokens: true,
+		Now: func() time.Time { return time.Now().Add(time.Duration(hoursAhead.Load()) * time.Hour) }})
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := serve(t, querytest.New(), "127.0.0.1:0", func(served *api.Deps, pushed *live.Config) {
+		served.SignIn, served.IsFile = auth, dashboard.IsFile
+		pushed.Authorize = func(r *http.Request) access.Check { connections.Add(1); return auth.Authorize(r) }
+		pushed.Limits = live.DefaultLimits()
+		pushed.Limits.IdentifyEvery = time.Millisecond
+	})
+	const chip = `document.querySelector('.fresh')?.textContent ?? ''`
+	p := startBrowser(t).open(s.url+signin.Page, 1280, 900)
+	p.until("the sign-in page", `String(!!document.querySelector('.sign form'))`, "true")
+	p.eval(`(i => { i.value = '` + secret + `'; i.dispatchEvent(new Event('input', { bubbles: true })) })(` +
+		`document.querySelector('.sign input'))`)
+	p.eval(`new Promise(done => requestAnimationFrame(() => done(document.querySelector('.sign button').click())))`)
+	p.until("the live connection", chip, "No orders yet")
+	p.eval(`history.pushState(null, '', '/overview?wall=1'); dispatchEvent(new PopStateEvent('popstate'))`)
+	p.until("the longer session",
+		`fetch('/v1/session').then(r => r.json()).then(s => String(Date.parse(s.ends) > Date.now() + 864e5))`, "true")
+	before := connections.Load()
+	hoursAhead.Store(48)
+	tier.Until(t, "the wall to reconnect", func() bool { return connections.Load() > before })
+	p.until("the wall's live connection", `document.querySelector('.wall .fresh')?.textContent ?? ''`, "No orders yet")
+}

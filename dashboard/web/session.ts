@@ -54,10 +54,14 @@ const ROLES = ['', 'viewer', 'analyst', 'admin']
 export const hasRole = (least = '') =>
   !session.value?.required || ROLES.indexOf(session.value.role) >= ROLES.indexOf(least)
 
-/** Fetches the session. If the request fails, the previous session is kept. */
+/**
+ * Fetches the session. If the request fails, the previous session is kept. On a wall screen, this also makes the
+ * session of a viewer's token last as long as the token.
+ */
 export async function readSession() {
+  const isKept = session.peek()?.signed_in && new URLSearchParams(location.search).has('wall')
   try {
-    const res = await fetch(at('/v1/session'), {
+    const res = await fetch(at(isKept ? '/v1/session?wall=true' : '/v1/session'), {
       headers: { Accept: 'application/json' },
       signal: AbortSignal.timeout(10_000),
     })

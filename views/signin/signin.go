@@ -1,12 +1,14 @@
 package signin
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/base64"
 	"fmt"
 	"log/slog"
 	"net/http"
+	"strconv"
 	"strings"
 	"time"
 
@@ -74,6 +76,9 @@ const (
 	sessionCookie = "weir"
 	byToken       = "t." // prefix of a cookie value that holds an API token
 	bySession     = "s." // prefix of a cookie value that holds an encrypted session
+
+	// longestCookie is the longest lifetime that browsers allow a cookie (RFC 6265bis).
+	longestCookie = 400 * 24 * time.Hour
 )
 
 // session is the content of an encrypted session cookie.
@@ -127,27 +132,49 @@ func (s *Service) identify(c credentials) (access.Identity, error) {
 	if c.token != "" {
 		return s.IdentifyToken(c.token)
 	}
-	if text, ok := strings.CutPrefix(c.cookie, byToken); ok {
-		token, err := base64.RawURLEncoding.DecodeString(text)
-		if err != nil {
-			return access.Identity{}, errCookie
-		}
-		return s.IdentifyToken(string(token))
+	sess, err := s.sessionIn(c.cookie)
+	if sess == nil {
+		return access.Identity{}, err
 	}
-	text, ok := strings.CutPrefix(c.cookie, bySession)
-	if !ok {
-		return access.Identity{}, nil
+	if sess.Token == "" {
+		return sess.identity(), nil
 	}
-	sess, err := s.session(text)
+	who, err := s.IdentifyToken(sess.Token)
+	if err == nil {
+		err = s.People.Check(tokenHolder(who.Name), sess.ID, sess.Began)
+	}
 	if err != nil {
 		return access.Identity{}, err
 	}
-	if sess.Token != "" {
-		who, err := s.IdentifyToken(sess.Token)
-		who.Session, who.Ends = sess.ID, sess.Ends
-		return who, err
+	if who.Session = sess.ID; !sess.Ends.IsZero() {
+		who.Ends = sess.Ends
 	}
-	return sess.identity(), nil
+	return who, nil
+}
+
+// tokenHolder returns the id under which the sessions of all tokens with a name are revoked.
+func tokenHolder(name string) string { return "token:" + name }
+
+// sessionIn returns the session in a cookie's value, or nil if there is none or it isn't valid.
+func (s *Service) sessionIn(cookie string) (*session, error) {
+	if text, ok := strings.CutPrefix(cookie, bySession); ok {
+		sess, err := s.session(text)
+		if err != nil {
+			return nil, err
+		}
+		return &sess, nil
+	}
+	text, ok := strings.CutPrefix(cookie, byToken)
+	if !ok {
+		return nil, nil
+	}
+	parts := append(strings.Split(text, "."), "", "0") // earlier versions wrote only the token
+	token, err := base64.RawURLEncoding.DecodeString(parts[0])
+	began, invalid := strconv.ParseInt(parts[2], 10, 64)
+	if err != nil || invalid != nil || len(token) == 0 {
+		return nil, errCookie
+	}
+	return &session{Token: string(token), ID: parts[1], Began: time.Unix(0, began)}, nil
 }
 
 // session decrypts a session cookie, and returns an error if the session has expired or was revoked.
@@ -243,18 +270,56 @@ func (s *Service) Begin(token string) (access.Identity, *http.Cookie, error) {
 	if err != nil {
 		return who, nil, err
 	}
-	lifetime := s.Lifetime
+	cookie, err := s.tokenCookie(who, &session{Token: token}, s.Lifetime)
+	return who, cookie, err
+}
+
+// tokenCookie returns the cookie of a token's session, which ends after lifetime or with the token. It starts the
+// session if that has no id yet.
+func (s *Service) tokenCookie(who access.Identity, sess *session, lifetime time.Duration) (*http.Cookie, error) {
+	now := s.Now().UTC()
 	if !who.Ends.IsZero() {
-		lifetime = min(lifetime, who.Ends.Sub(s.Now()))
+		lifetime = min(lifetime, who.Ends.Sub(now))
 	}
-	if s.SealTokens {
-		now := s.Now().UTC()
-		sess := session{Name: who.Name, Role: who.Role, Ends: now.Add(lifetime), ID: rand.Text(), Began: now, Token: token}
-		cookie, err := s.cookieOf(&sess)
-		return who, cookie, err
+	if sess.ID == "" {
+		sess.ID, sess.Began = rand.Text(), now
 	}
-	value := byToken + base64.RawURLEncoding.EncodeToString([]byte(token))
-	return who, s.cookies.cookie(sessionCookie, value, lifetime), nil
+	if sess.Name, sess.Role, sess.Ends = who.Name, who.Role, now.Add(lifetime); s.SealTokens {
+		return s.cookieOf(sess)
+	}
+	value := fmt.Sprintf("%s%s.%s.%d", byToken, base64.RawURLEncoding.EncodeToString([]byte(sess.Token)), sess.ID,
+		sess.Began.UnixNano())
+	return s.cookies.cookie(sessionCookie, value, lifetime), nil
+}
+
+// KeepForWall returns a cookie with which the request's session lasts as long as its token, and when that ends. It
+// returns nil unless the session was started with a viewer's token: a browser that nobody attends must not be able to
+// change anything, and weir can't tell whether an account at the provider is still valid.
+func (s *Service) KeepForWall(r *http.Request) (*http.Cookie, time.Time, error) {
+	c := credentials{cookie: s.credentialsOf(r).cookie}
+	sess, _ := s.sessionIn(c.cookie) // identify reports the same error
+	if who, err := s.identify(c); err != nil || sess == nil || sess.Token == "" || who.Role != access.Viewer {
+		return nil, time.Time{}, nil
+	}
+	who, err := s.IdentifyToken(sess.Token)
+	if err != nil {
+		return nil, time.Time{}, nil
+	}
+	cookie, err := s.tokenCookie(who, sess, longestCookie)
+	return cookie, sess.Ends, err
+}
+
+// EndingOf returns the revocation that signs a user out of their session, or out of all their sessions. It outlasts
+// every copy of the cookie, including one that a wall screen has extended.
+func (s *Service) EndingOf(who access.Identity, everywhere bool) access.Ending {
+	e := access.Ending{Of: who.Session, At: s.Now(), Until: who.Ends, By: who.Name}
+	if everywhere {
+		e.Of = cmp.Or(who.ID, tokenHolder(who.Name))
+	}
+	if everywhere || who.ID == "" {
+		e.Until = e.At.Add(longestCookie)
+	}
+	return e
 }
 
 // End revokes sessions on this server and publishes the revocation to the others.

@@ -44,8 +44,8 @@ func (s *Routes) registerSession(r route.Router) {
 		s.startSession)
 	route.Add(r, access.Anyone, route.Op{ID: "end-session", Path: "DELETE /v1/session", Tag: "access",
 		Audit: access.ActionSignOut, Summary: "Sign out a browser", Errors: []int{503},
-		Description: "Also invalidates copies of the cookie, unless the session was started with an API token. In " +
-			"that case, revoke the token."}, s.endSession)
+		Description: "Also ends the session's subscriptions, and invalidates copies of the cookie. A token stays " +
+			"valid until it is revoked."}, s.endSession)
 }
 
 // registerSignIn registers the endpoints for signing in and out through the identity provider.
@@ -69,8 +69,22 @@ func (s *Routes) sessionOf(who access.Identity) Session {
 	return out
 }
 
-func (s *Routes) getSession(ctx context.Context, _ *struct{}) (*sessionOutput, error) {
-	return &sessionOutput{Body: s.sessionOf(access.From(ctx))}, nil
+type getSessionInput struct {
+	route.Raw
+	Wall bool `query:"wall" doc:"keep a wall screen signed in until its token expires; only for a viewer's token"`
+}
+
+func (s *Routes) getSession(ctx context.Context, in *getSessionInput) (*sessionOutput, error) {
+	out := &sessionOutput{Body: s.sessionOf(access.From(ctx))}
+	if in.Wall && s.SignIn != nil {
+		cookie, ends, err := s.SignIn.KeepForWall(in.Request())
+		if err != nil {
+			return nil, s.Problem(err)
+		} else if cookie != nil {
+			out.SetCookie, out.Body.Ends = []http.Cookie{*cookie}, &ends
+		}
+	}
+	return out, nil
 }
 
 type startSessionInput struct {
@@ -97,12 +111,8 @@ type endSessionInput struct {
 
 func (s *Routes) endSession(ctx context.Context, in *endSessionInput) (*sessionOutput, error) {
 	who := access.From(ctx)
-	if who.Session != "" && s.People != nil {
-		e := access.Ending{Of: who.Session, At: s.Now(), Until: who.Ends, By: who.Name}
-		if in.Everywhere && who.ID != "" {
-			e.Of, e.Until = who.ID, s.Now().Add(longestSession)
-		}
-		if err := s.People.End(ctx, e); err != nil {
+	if (who.Session != "" || in.Everywhere && who.SignedIn()) && s.People != nil {
+		if err := s.People.End(ctx, s.SignIn.EndingOf(who, in.Everywhere)); err != nil {
 			s.Logger.Warn("cannot publish session revocation to other servers", "name", who.Name, "error", err)
 			if in.Everywhere {
 				return nil, s.peopleProblem(err)

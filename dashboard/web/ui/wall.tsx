@@ -7,6 +7,7 @@ import { Icon } from '../icons.js'
 import { useKeys } from '../notice.js'
 import { Mark, Strip, words } from '../parts.js'
 import { route, set } from '../router.js'
+import { readSession, session } from '../session.js'
 import { catalogue, fresh } from '../store.js'
 import { HealthBanner, useHealth } from './health.js'
 import { TrialBanner } from './trial.js'
@@ -54,6 +55,10 @@ export const Staleness = () => <Strip f={fresh.value} />
 /** Is the page's `main` element. It is a column that fills the screen, and is zoomed on large ones. */
 export function Wall({ title, children }: { title: string; children?: ComponentChildren }) {
   useKeys({ Escape: leave })
+  const isSignedIn = session.value?.signed_in
+  useEffect(() => {
+    if (isSignedIn) readSession()
+  }, [isSignedIn])
   return (
     <main class="main wall" id="main" tabIndex={-1}>
       <div class="head">

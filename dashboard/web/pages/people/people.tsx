@@ -39,7 +39,7 @@ export function People() {
       <div class="head">
         <h1>Team</h1>
         <span class="sp" />
-        {who?.person && (
+        {who?.signed_in && (
           <button class="btn s" onClick={leaveEverywhere}>
             <Icon name="out" size="14" />
             Sign out everywhere
