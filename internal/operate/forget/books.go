@@ -2,6 +2,7 @@ package forget
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net/netip"
@@ -18,9 +19,8 @@ import (
 	"weir/topology/rulebook"
 )
 
-// book returns a step that removes the customer from rule lists and from earlier revisions' comments. Definitions that
-// still mention the customer are only reported in the receipt, because a person has to decide how to change a
-// condition.
+// book returns a step that removes the customer from rule lists and from earlier revisions. Current definitions that
+// mention the customer are only reported in the receipt, because a person has to decide how to change a condition.
 func (j *job) book(of rulebook.Subject) step {
 	return func(ctx context.Context, topic string) error {
 		store := &rulebook.Store{Of: of, Kafka: j.cfg.Kafka, Topic: topic}
@@ -34,9 +34,9 @@ func (j *job) book(of rulebook.Subject) step {
 	}
 }
 
-// amend removes the customer from the comments of earlier revisions. If withLists is set, it also removes the
-// customer's list entries, after writing a new revision without them. It does nothing while the definitions come from a
-// file, which only the shop can change.
+// amend removes the customer from earlier revisions. If withLists is set, it also removes the customer's list entries,
+// after writing a new revision without them. It does nothing while the definitions come from a file, which only the
+// shop can change.
 func amend(ctx context.Context, store *rulebook.Store, r *erasure.Request, withLists bool, out *Receipt) error {
 	unlisted := func(b *rulebook.Book) int {
 		if !withLists {
@@ -51,7 +51,7 @@ func amend(ctx context.Context, store *rulebook.Store, r *erasure.Request, withL
 	if entries := unlisted(&book); entries > 0 {
 		next, err := book.Document.Recheck()
 		if err == nil {
-			_, err = store.Write(ctx, rulebook.Change{On: book.Revision, Next: next, Author: r.By,
+			book, err = store.Write(ctx, rulebook.Change{On: book.Revision, Next: next, Author: r.By,
 				Comment: "removed list entries of an erased customer"})
 		}
 		if err != nil {
@@ -60,10 +60,12 @@ func amend(ctx context.Context, store *rulebook.Store, r *erasure.Request, withL
 		out.Changed = append(out.Changed, Changed{store.Topic, entries, "list entries removed"})
 	}
 	search := r.Search()
+	earlier := newRedactor(search, &book.Document)
 	revisions, err := store.Amend(ctx, func(b *rulebook.Book) bool {
 		comment := b.Comment
-		b.Comment = search.Without(comment)
-		return unlisted(b) > 0 || b.Comment != comment
+		b.Comment = withoutPerson(search, comment)
+		entries := unlisted(b)
+		return earlier.redact(&b.Document, withLists) || entries > 0 || b.Comment != comment
 	})
 	if revisions > 0 && err == nil {
 		out.Changed = append(out.Changed, Changed{store.Topic, revisions, "earlier revisions changed"})
@@ -136,7 +138,8 @@ func reportDefinitions(ctx context.Context, store *rulebook.Store, search *erasu
 	if err != nil || len(books) == 0 {
 		return err
 	}
-	if found := mentionsIn(&books[0], store.Of, search); len(found) > 0 {
+	found := mentionsIn(&books[0], store.Of, search)
+	if len(found) > 0 {
 		how := fmt.Sprintf("change it with `weir %s apply`", store.Of)
 		if books[0].Revision == 0 {
 			how = fmt.Sprintf("edit your %s file and restart weir", store.Of)
@@ -157,8 +160,12 @@ func reportDefinitions(ctx context.Context, store *rulebook.Store, search *erasu
 		}
 	}
 	if len(earlier) > 0 {
-		out.Left = append(out.Left, Left{Where: store.Topic, Why: fmt.Sprintf(
-			"earlier revisions (%s); each is kept until %d newer ones exist", strings.Join(earlier, ", "), rulebook.Kept)})
+		left := Left{Where: store.Topic, Why: fmt.Sprintf(
+			"earlier revisions (%s); each is kept until %d newer ones exist", strings.Join(earlier, ", "), rulebook.Kept)}
+		if len(found) > 0 {
+			left.How = "change what is currently in use; then run this command again"
+		}
+		out.Left = append(out.Left, left)
 	}
 	return nil
 }
@@ -184,12 +191,26 @@ func withoutBuiltInLines(definition string) string {
 	return logic + "\n" + strings.Join(own, "\n")
 }
 
+// nameOf returns what people call a definition. The panels' book also has boards and goals, with ids such as board:vip.
+func nameOf(one rulebook.Rule, of rulebook.Subject) string {
+	kind, id, hasKind := strings.Cut(one.ID, ":")
+	var goal struct{ Metric string }
+	switch {
+	case !hasKind || of != rulebook.Panels:
+		return of.One() + " " + one.ID
+	case kind == "goal" && json.Unmarshal([]byte(one.YAML), &goal) == nil: // its id is a hash
+		return "a goal for " + goal.Metric
+	}
+	return kind + " " + id
+}
+
 // mentionsIn returns the names of the lists, features, rules and metrics in a revision that may mention the customer.
 func mentionsIn(b *rulebook.Book, of rulebook.Subject, search *erasure.Search) (found []string) {
 	// Search.IsIn doesn't recognize a short numeric id inside a condition.
 	quoted := regexp.MustCompile(`customer\w*\s*(==|!=|in)[^\n]*?\b` + regexp.QuoteMeta(search.Customer) + `\b`)
 	check := func(what, text string) {
-		if search.MayBeIn([]byte(text)) || quoted.MatchString(text) || search.MayCompare(text) {
+		if search.MayBeIn([]byte(text)) || quoted.MatchString(text) || search.MayCompare(text) ||
+			withoutAddresses(search.Request, text) != text {
 			found = append(found, what)
 		}
 	}
@@ -211,9 +232,10 @@ func mentionsIn(b *rulebook.Book, of rulebook.Subject, search *erasure.Search) (
 		check("model "+m.ID, rulebook.BriefModel(m.YAML))
 	}
 	for _, one := range slices.Concat(b.Document.Rules, b.Document.Metrics, b.Document.Entries) {
-		check(of.One()+" "+one.ID, withoutBuiltInLines(one.YAML))
+		check(nameOf(one, of), withoutBuiltInLines(one.YAML))
 	}
-	if search.MayBeIn([]byte(b.Comment)) || search.HasAsWord(b.Comment) {
+	if search.MayBeIn([]byte(b.Comment)) || search.HasAsWord(b.Comment) ||
+		withoutAddresses(search.Request, b.Comment) != b.Comment {
 		found = append(found, "the revision's comment")
 	}
 	for i := range found { // names may contain the id, which must not appear in the receipt

@@ -1,10 +1,12 @@
 package forget
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -46,16 +48,37 @@ func (e *eraser) reportComments(ctx context.Context, r *erasure.Request, out *Re
 	return nil
 }
 
-// marks removes the customer from the texts of marks, and lists those in which the id may mean something else.
+// incidentTexts matches the members of a stored incident that can quote a monitor's title.
+var incidentTexts = regexp.MustCompile(`("(?:title|summary)":)(` + jsonString.String() + `)`)
+
+// withoutTitles returns an incident's record without the customer, or nil if it doesn't mention them.
+func withoutTitles(search *erasure.Search, record *kgo.Record) *kgo.Record {
+	value := incidentTexts.ReplaceAllFunc(record.Value, func(member []byte) []byte {
+		var text string
+		parts := incidentTexts.FindSubmatch(member)
+		if json.Unmarshal(parts[2], &text) != nil || withoutPerson(search, text) == text {
+			return member
+		}
+		written, _ := json.Marshal(withoutPerson(search, text)) // a string can always be encoded
+		return slices.Concat(parts[1], written)
+	})
+	if bytes.Equal(value, record.Value) {
+		return nil
+	}
+	return &kgo.Record{Topic: record.Topic, Partition: record.Partition, Key: record.Key, Value: value}
+}
+
+// marks removes the customer from the texts of marks and incidents, and lists the marks in which the id may mean
+// something else.
 func (j *job) marks(ctx context.Context, topic string) error {
 	search, unsure := j.request.Search(), map[string]bool{}
 	err := j.overwrite(ctx, topic, func(record *kgo.Record) *kgo.Record {
 		id, mark := incidents.MarkOf(string(record.Key), record.Value)
 		if delete(unsure, id); mark == nil {
-			return nil
+			return withoutTitles(search, record)
 		}
 		was := mark.Text
-		if mark.Text = search.Without(was); search.HasAsWord(mark.Text) {
+		if mark.Text = withoutPerson(search, was); search.HasAsWord(mark.Text) {
 			unsure[id] = true
 		}
 		if mark.Text == was {

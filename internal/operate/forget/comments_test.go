@@ -8,6 +8,7 @@ import (
 
 	"weir/topology"
 	"weir/topology/erasure"
+	"weir/topology/event/provider"
 	"weir/topology/table"
 )
 
@@ -52,6 +53,19 @@ func TestLearnedRulesThatQuoteTheCustomerAreDeleted(t *testing.T) {
 		&kgo.Record{Key: []byte("train"), Value: []byte(`{"when":"amount >= 600"}`)})
 	j := &job{eraser: e, request: &erasure.Request{Customer: "acme-48213", Stand: "NAME"}, out: new(Receipt)}
 	if err := j.learned(t.Context(), topic); err != nil || len(j.out.Changed) != 1 || j.out.Changed[0].Records != 1 {
+		t.Errorf("receipt: %+v, %v", j.out, err)
+	}
+}
+
+func TestMarksAndIncidentsLoseTheCustomersAddress(t *testing.T) {
+	e, topic := start(t, topology.Incidents, 1)
+	e.produce(t, topic, &kgo.Record{Key: []byte("mark:m-1"), Value: []byte(`{"text":"Refunded ann@example.com."}`)},
+		&kgo.Record{Key: []byte("mark:m-2"), Value: []byte(`{"text":"Refunded bo@example.com"}`)},
+		&kgo.Record{Key: []byte("incident:i-1"), Value: []byte(`{"id":"i-1","title":"Orders of cust-7a41"}`)})
+	r := (&erasure.Request{Customer: "cust-7a41", Stand: "NAME"}).With(nil,
+		[]string{"email:" + provider.PossibleEmailHashes("ann@example.com")[0]})
+	j := &job{eraser: e, request: r, out: new(Receipt)}
+	if err := j.marks(t.Context(), topic); err != nil || len(j.out.Changed) != 1 || j.out.Changed[0].Records != 2 {
 		t.Errorf("receipt: %+v, %v", j.out, err)
 	}
 }

@@ -17,8 +17,9 @@
 //	rewrite.go     preserves other customers' records by copying them to the end of the topic
 //	transaction.go writes records atomically and fences earlier commands
 //	books.go       cleans rule lists and reports definitions that mention the customer
+//	revisions.go   removes the customer from the definitions of earlier revisions
 //	lists.go       deletes the customer's entries from the stored lists
-//	comments.go    cleans marks, and reports comments in which the id may be an ordinary word or number
+//	comments.go    cleans marks and incidents, and reports comments in which the id may be an ordinary word or number
 //	sources.go     anonymizes the source topics of `weir up`, and reports the others
 //	files.go       deletes the requests and makes `weir up` purge its files
 //	left.go        reports the data that can't be erased yet

@@ -49,7 +49,8 @@ func (e *eraser) left(ctx context.Context, shared []string, out *Receipt) {
 			How: "run the command again after that"})
 	}
 	out.Elsewhere = append(out.Elsewhere, Left{Where: "email addresses that were listed or looked up in a list",
-		Why: "their hash stays in lists and the audit log if it isn't the customer's email_hash",
+		Why: "their hash stays in lists and the audit log if it isn't the customer's email_hash; " +
+			"such an address also stays in marks and comments",
 		How: "`weir forget email ADDRESS`"})
 	reportStores(out)
 }
