@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -270,7 +271,7 @@ func TestValueInAMetricFilterIsErasedOnceTheFilterChanges(t *testing.T) {
 	compare("somebody-else")
 	run("forget", "customer", customer, "--trim-alerts")
 	for _, place := range findInTopics(t, cl, note) {
-		if !strings.HasPrefix(place, topology.MetricBook) { // old revisions keep it, as the receipt says
+		if !strings.HasPrefix(place, topology.MetricBook) { // it was in use while it could be traced
 			t.Errorf("the note is still in %s", place)
 		}
 	}
@@ -431,4 +432,30 @@ func TestErasureReachesCheckoutValuesListedAddressesAndMarks(t *testing.T) {
 	up.accepted("DELETE", "/v1/marks/"+up.awaitAnswer("", "/v1/marks", `"id":"([^"]+)"[^}]+blocked forgotten-`), "")
 	up.awaitAnswer("", "/v1/marks", `"marks":\[\]`)
 	up.neverFailed()
+}
+
+func TestBoardsOfManyWritersAreAllKeptAndTheirHistoryIsErased(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	const customer = "cust-7a41"
+	up := startUp(t, "", "--partitions", "1")
+	for _, title := range []string{"Orders of " + customer, "Orders"} {
+		up.wantStatus(http.StatusOK, "", "PUT", "/v1/monitors/watch",
+			`{"author":"ann","yaml":"title: `+title+`\nmetric: orders\nwhen: above\nlimit: 500"}`)
+		var writers sync.WaitGroup
+		for n := range 12 {
+			writers.Go(func() {
+				path := fmt.Sprintf("/v1/boards/b%d?author=ann", n)
+				if got := up.request("", "PUT", path, `{"title":"`+title+`","panels":[]}`); got.status != http.StatusOK {
+					t.Errorf("PUT %s: %s", path, got)
+				}
+			})
+		}
+		writers.Wait()
+	}
+	r := weir(t, invocation{args: []string{"forget", "customer", customer, "--config", up.config, "--brokers", up.kafka}})
+	if places := findInTopics(t, dial(t, up.kafka), customer); r.code != 0 || len(places) > 0 {
+		t.Errorf("exit code %d; the customer is still in %q\n%s%s", r.code, places, r.out, r.err)
+	}
+	up.awaitAnswer("", "/v1/monitors/watch", `Orders of forgotten\\n`)
 }

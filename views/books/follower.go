@@ -28,6 +28,8 @@ type Follower struct {
 
 	preferOwnFile bool // at revision 0, use this process's file instead of the one that the processors published
 
+	changing chan struct{} // admits one change at a time, so that this server's own writers don't conflict
+
 	mu      sync.Mutex
 	newest  rulebook.Book // may have failed to compile in this process
 	inForce rulebook.Book
@@ -49,7 +51,7 @@ type Process struct {
 // Follow reads the newest revision and activates it through the Use callback. The caller must already be using the
 // definitions in book.File.
 func Follow(ctx context.Context, book *Book, in Process, use Use) (*Follower, error) {
-	f := &Follower{Book: book, log: in.Logger, use: use}
+	f := &Follower{Book: book, log: in.Logger, use: use, changing: make(chan struct{}, 1)}
 	var err error
 	if f.gauge, err = newGauge(in.Registry, book.Store.Of); err != nil {
 		return nil, err
@@ -183,7 +185,7 @@ func (f *Follower) Used() rulebook.Book {
 }
 
 // changeAttempts limits how often a change without a base revision is tried when it conflicts with concurrent changes.
-const changeAttempts = 3
+const changeAttempts = 10
 
 // Change applies an edit to the newest revision, stores the result and activates it in this process immediately. It
 // writes nothing if the result is unchanged.
@@ -192,6 +194,12 @@ func (f *Follower) Change(
 	c RuleChange,
 	next func(rulebook.Book) (rulebook.Document, error),
 ) error {
+	select {
+	case f.changing <- struct{}{}:
+		defer func() { <-f.changing }()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
 	for attempt := 1; ; attempt++ {
 		book, err := f.Book.Newest(ctx)
 		if err != nil {
