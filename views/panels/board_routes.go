@@ -12,6 +12,7 @@ import (
 	"weir/topology/access"
 	"weir/topology/rulebook"
 	"weir/views/books"
+	"weir/views/personal"
 	"weir/views/route"
 )
 
@@ -142,8 +143,23 @@ func (s *Routes) changeBoard(ctx context.Context, in *BoardChange,
 
 func (s *Routes) putBoard(ctx context.Context, in *putBoardInput) (*boardsOutput, error) {
 	return s.changeBoard(ctx, &in.BoardChange, func(d *rulebook.Document, was board) error {
-		return putBoard(d, was, in.Body, s.Catalogue)
+		return putBoard(d, was, withStoredFilters(personal.From(ctx), in.Body, was), s.Catalogue)
 	})
+}
+
+// withStoredFilters restores the filters that a user has seen as masks, in the panels that they haven't changed.
+func withStoredFilters(m *personal.Mask, sent boardBody, was board) boardBody {
+	sent.Panels = slices.Clone(sent.Panels)
+	for _, old := range was.Panels {
+		seen := old
+		seen.Where = maskConditions(m, old.Where)
+		if i := slices.IndexFunc(sent.Panels, func(p boardPanel) bool {
+			return p.ID == old.ID && digest(p) == digest(seen)
+		}); i >= 0 {
+			sent.Panels[i] = old
+		}
+	}
+	return sent
 }
 
 func noSuchBoard(id string) error {
@@ -168,8 +184,9 @@ func (s *Routes) changeGoal(ctx context.Context, in *GoalChange,
 	edit func(*rulebook.Document, goal) error) (*goalsOutput, error) {
 	err := s.change(ctx, in.Author, func(d *rulebook.Document) error {
 		was := goalFor(in.Metric, in.Where)
+		id := was.entryID()
 		for _, g := range goalsOf(d) {
-			if g.entryID() == was.entryID() {
+			if seen := goalFor(g.Metric, maskConditions(personal.From(ctx), g.Where)); seen.entryID() == id {
 				was = g
 			}
 		}

@@ -216,6 +216,10 @@ func putBoard(d *rulebook.Document, was board, next boardBody, catalogue *query.
 		return route.WrongField("body.panels",
 			fmt.Sprintf("a board can have at most %d panels; remove one first", maxOwnPanels), nil)
 	}
+	if size := len(encode(next)) + 1; size > rulebook.MaxDefinitionBytes {
+		return route.WrongField("body.panels", fmt.Sprintf("a board can have %d bytes, but this one has %d; "+
+			"shorten its texts, or move panels to another board", rulebook.MaxDefinitionBytes, size), nil)
+	}
 	store(d, boardPrefix+was.ID, next)
 	if count(d, boardPrefix) > maxBoards {
 		return route.WrongField("path.id", fmt.Sprintf("at most %d boards are allowed; delete one first", maxBoards), nil)

@@ -16,6 +16,7 @@ import (
 	"weir/internal/dev/testkit/querytest"
 	"weir/topology/rulebook"
 	"weir/views/books"
+	"weir/views/personal"
 	"weir/views/route"
 )
 
@@ -24,11 +25,12 @@ type site struct {
 	*testing.T
 	http.Handler
 	book rulebook.Book
+	mask *personal.Mask // set for a user who sees masks
 }
 
 func (s *site) Newest() (rulebook.Book, string) { return s.book, "" }
 
-func (*site) History(context.Context) ([]rulebook.Book, error) { return nil, nil }
+func (s *site) History(context.Context) ([]rulebook.Book, error) { return []rulebook.Book{s.book}, nil }
 
 func (s *site) Change(_ context.Context, _ books.RuleChange,
 	edit func(rulebook.Book) (rulebook.Document, error)) error {
@@ -59,7 +61,7 @@ func (s *site) send(want int, method, path, version string, body any) string {
 	r.Header.Set("Content-Type", "application/json")
 	r.Header.Set("If-Match", version)
 	w := httptest.NewRecorder()
-	s.ServeHTTP(w, r)
+	s.ServeHTTP(w, r.WithContext(personal.With(r.Context(), s.mask)))
 	if w.Code != want {
 		s.Fatalf("%s %s: got %d %s, want %d", method, path, w.Code, w.Body, want)
 	}
@@ -198,17 +200,25 @@ func TestInvalidBoardsAreRefused(t *testing.T) {
 	for n := range maxOwnPanels + 1 {
 		many = append(many, number(fmt.Sprint("p", n)))
 	}
+	var wordy []boardPanel
+	for n := range 9 {
+		wordy = append(wordy, boardPanel{ID: fmt.Sprint("p", n), Show: "text", Text: strings.Repeat("x", 2000),
+			Width: 2, Height: 2})
+	}
 	for want, panels := range map[string][]boardPanel{
-		"customer is personal data":    {number("a", "customer:c-1")},
-		"customer_id is personal data": {number("a", "customer_id~c-1")},
-		"ip is personal data":          {number("a", "ip!:203.0.113.9")},
-		"one short condition":          {number("a", "country:FR,customer:c-1")},
-		`filter \"q\"`:                 {list("orders", "q=c-1")},
-		`filter \"entity\"`:            {list("cases", "entity=c-1")},
-		`filter \"rule\"`:              {list("cases", "rule=ann@example.com")},
-		"needs a metric":               {list("chart", "")},
-		"another panel has the id a":   {number("a"), number("a")},
-		"at most 30 panels":            many,
+		"customer is personal data":     {number("a", "customer:c-1")},
+		"customer_id is personal data":  {number("a", "customer_id~c-1")},
+		"ip is personal data":           {number("a", "ip!:203.0.113.9")},
+		"no figure has the field email": {number("a", "email:ann@example.com")},
+		"the field card.fingerprint":    {number("a", "card.fingerprint:fp-1")},
+		"a board can have 16384 bytes":  wordy,
+		"one short condition":           {number("a", "country:FR,customer:c-1")},
+		`filter \"q\"`:                  {list("orders", "q=c-1")},
+		`filter \"entity\"`:             {list("cases", "entity=c-1")},
+		`filter \"rule\"`:               {list("cases", "rule=ann@example.com")},
+		"needs a metric":                {list("chart", "")},
+		"another panel has the id a":    {number("a"), number("a")},
+		"at most 30 panels":             many,
 	} {
 		if got := s.put(422, board{ID: "b", Title: "T", Panels: panels}); !strings.Contains(got, want) {
 			t.Errorf("got %s, want %q", got, want)
@@ -236,8 +246,46 @@ func TestAGoalBelongsToAFigureAndItsFilters(t *testing.T) {
 	s.send(404, "DELETE", path, "", nil)
 	s.send(422, "PUT", path, "", goalBody{})
 	s.send(422, "PUT", "/v1/goals/orders?where=customer:c-1", "", goalBody{Target: 1})
+	s.send(422, "PUT", "/v1/goals/orders?where=client.ip:203.0.113.7", "", goalBody{Target: 1})
 	for n := 1; n < maxGoals; n++ {
 		s.send(200, "PUT", fmt.Sprint("/v1/goals/m", n), "", goalBody{Target: 1})
 	}
 	s.send(422, "PUT", path, "", goalBody{Target: 1})
+}
+
+func TestEveryLabelOfAMetricIsAKnownField(t *testing.T) {
+	for _, m := range querytest.Catalogue().Set().Metrics() {
+		for _, label := range m.Labels {
+			if !isKnown(label) {
+				t.Errorf("%s has the unknown label %s", m.Name, label)
+			}
+		}
+	}
+}
+
+func TestStoredFiltersOnUnknownFieldsAreMasked(t *testing.T) {
+	s := open(t)
+	const address = "ann@example.com"
+	where := []string{"country:FR", "email:" + address}
+	old := goalFor("orders", where)
+	s.book.Document.Of = rulebook.Panels.String()
+	store(&s.book.Document, old.entryID(), old)
+	store(&s.book.Document, boardPrefix+"vip", boardBody{"VIP", []boardPanel{number("a", where...)}})
+	s.mask, _ = personal.New("secret") // it can't fail with a secret
+	for _, path := range []string{"/v1/boards", "/v1/goals", "/v1/panels/board:vip", "/v1/panels/" + old.entryID()} {
+		if got := s.send(200, "GET", path, "", nil); strings.Contains(got, address) {
+			t.Errorf("%s shows the address: %s", path, got)
+		}
+	}
+	seen := s.boards()[1]
+	if want := []string{"country:FR", "email:" + s.mask.Hide(address)}; !slices.Equal(seen.Panels[0].Where, want) {
+		t.Errorf("got %q, want %q", seen.Panels[0].Where, want)
+	}
+	seen.Title = "Renamed"
+	s.put(200, seen)
+	s.send(200, "DELETE", "/v1/goals/orders?where=country:FR&where=email:"+s.mask.Hide(address), "", nil)
+	s.mask = nil
+	if got := s.boards()[1]; got.Title != "Renamed" || !slices.Equal(got.Panels[0].Where, where) {
+		t.Errorf("got %+v, want a new title and the stored filters", got)
+	}
 }

@@ -115,7 +115,7 @@ func (p *Panel) checkQuery(catalogue *query.Catalogue) error {
 			return invalid("where", "each filter must be one label:value of up to %d bytes; write a comma as %%2C",
 				maxFilterBytes)
 		}
-		// Every role sees panels, and erasing a customer doesn't rewrite their revisions.
+		// Every role sees panels.
 		if personal.IsLabel(label) {
 			return invalid("where", "%s is personal data, so a panel can't filter on it; remove this filter", label)
 		}

@@ -1,12 +1,14 @@
 package panels
 
 import (
+	"encoding/json"
 	"slices"
 	"strings"
 
 	"weir/internal/figures/definitions"
 	"weir/topology/rule"
 	"weir/topology/rulebook"
+	"weir/views/personal"
 	"weir/views/route"
 )
 
@@ -26,11 +28,24 @@ func (s *Routes) Feature() route.Feature {
 
 var masks = []route.Mask{
 	route.Shows[panelsOutput]("ETag"),
-	route.Shows[panelOutput]("ETag"),
-	route.Impersonal[PanelList](), // panels can't filter by personal labels
-	route.Impersonal[Panel](),
-	route.Impersonal[boardsOutput](),
-	route.Impersonal[goalsOutput](),
+	route.Edits("ETag", func(_ *personal.Mask, out *panelOutput) {
+		// The history of a board or goal has its filters as they were stored.
+		out.Body.History = slices.Clone(out.Body.History)
+		for i, r := range out.Body.History {
+			if out.Body.Panel == nil && json.Valid([]byte(r.Text)) {
+				out.Body.History[i].Text = ""
+			}
+		}
+	}),
+	route.Shows[PanelList](""),
+	route.Edits("ID Title Metric Where By Compare Quantile Worse",
+		func(m *personal.Mask, p *Panel) { p.Where = maskConditions(m, p.Where) }),
+	route.Shows[board]("ID Version Title"),
+	route.Edits("ID Show Title Range Metric Where By Compare Quantile Worse Query Text Draw",
+		func(m *personal.Mask, p *boardPanel) { p.Where = maskConditions(m, p.Where) }),
+	route.Impersonal[boardMail](),
+	route.Edits("Metric Where Currency Version Months",
+		func(m *personal.Mask, g *goal) { g.Where = maskConditions(m, g.Where) }),
 	route.Impersonal[receiversOutput](), // the team's addresses, not those of customers
 }
 

@@ -14,6 +14,7 @@ import (
 
 	"weir/internal/figures/facts"
 	"weir/internal/figures/facts/figures"
+	"weir/internal/figures/facts/scan"
 	"weir/topology/metric"
 	"weir/topology/rulebook"
 	"weir/views/personal"
@@ -83,18 +84,43 @@ func isPersonal(field string) bool {
 	return personal.IsLabel(field) || figures.IsPersonal(facts.NewSchema().WithExtra(), field)
 }
 
-// checkConditions refuses conditions on personal data. Every role sees boards and goals, and erasing a customer
-// doesn't rewrite their revisions.
+// isKnown reports whether a question, a metric or a list of orders has the field.
+func isKnown(field string) bool {
+	schema := facts.NewSchema()
+	return slices.ContainsFunc(metric.Fields(), func(f metric.Field) bool { return f.Name == field }) ||
+		slices.ContainsFunc(facts.Tables[:], func(t facts.Table) bool {
+			return slices.ContainsFunc(scan.Fields(schema, t), func(c facts.Column) bool { return c.Name == field })
+		})
+}
+
+// checkConditions refuses conditions on personal data, because every role sees boards and goals. It also refuses
+// unknown fields, such as email, whose values could be anything.
 func checkConditions(where []string) error {
 	for _, text := range where {
 		m := condition.FindStringSubmatch(text)
 		if m == nil || len(text) > maxFilterBytes {
 			return errors.New("each filter must be one short condition, such as country:FR; write a comma as %2C")
 		}
-		field, value := m[1], m[2]
-		if value != metric.None && isPersonal(field) {
-			return fmt.Errorf("%s is personal data, which a board or goal can't keep; remove this filter", field)
+		switch field, value := m[1], m[2]; {
+		case isPersonal(field):
+			if value != metric.None {
+				return fmt.Errorf("%s is personal data, which a board or goal can't keep; remove this filter", field)
+			}
+		case !isKnown(field):
+			return fmt.Errorf("no figure has the field %.64s; remove this filter, or use a field from GET /v1/facts", field)
 		}
 	}
 	return nil
+}
+
+// maskConditions masks the values of the conditions that would be refused today. Earlier versions stored those on
+// unknown fields, and a shop can declare a field personal at any time.
+func maskConditions(m *personal.Mask, where []string) []string {
+	where = slices.Clone(where)
+	for i, text := range where {
+		if parts := condition.FindStringSubmatch(text); m != nil && parts != nil && checkConditions(where[i:i+1]) != nil {
+			where[i] = strings.TrimSuffix(text, parts[2]) + m.Hide(parts[2])
+		}
+	}
+	return where
 }
