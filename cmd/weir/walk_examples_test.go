@@ -295,7 +295,9 @@ func signWebhook(key []byte, message string) []byte {
 // apiSchema is a schema in /openapi.json.
 type apiSchema struct {
 	Ref            string `json:"$ref"`
+	Type           any    // a name, or a list of names
 	Enum, Examples []any
+	Items          *apiSchema
 	Properties     map[string]apiSchema
 }
 

@@ -287,8 +287,8 @@ type operation struct {
 		Content map[string]struct{ Schema apiSchema }
 	}
 	Parameters []struct {
-		Name   string
-		Schema apiSchema
+		Name, In string
+		Schema   apiSchema
 	}
 	example      example
 	method, path string

@@ -37,14 +37,16 @@ var masks = []route.Mask{
 func (s *Routes) routes(r route.Router) {
 	r = r.Needs(s.Finder != nil, "this server can't search")
 	route.Add(r, access.Viewer, route.Op{ID: "search", Path: "GET /v1/search", Tag: "search",
-		Audit: access.ActionSearch, Queued: true,
+		Reveals: "q",
+		Audit:   access.ActionSearch, Queued: true,
 		Summary: "Find orders, customers, cards, devices, IP addresses, alerts and cases by the start of an id",
 		Errors:  []int{503}, Description: "To search for an email address, use POST, which keeps it out of URLs."},
 		func(ctx context.Context, in *searchInput) (*searchOutput, error) {
 			return s.search(ctx, &in.SearchRequest, in.Freshness)
 		})
 	route.Add(r, access.Viewer, route.Op{ID: "search-by-post", Path: "POST /v1/search", Tag: "search",
-		Audit: access.ActionSearch, Queued: true, Summary: "Search like GET /v1/search, with the text in the body",
+		Reveals: "body",
+		Audit:   access.ActionSearch, Queued: true, Summary: "Search like GET /v1/search, with the text in the body",
 		Errors: []int{503}},
 		func(ctx context.Context, in *postedSearch) (*searchOutput, error) {
 			return s.search(ctx, &in.Body, in.Freshness)

@@ -1,6 +1,7 @@
 package lists
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -45,24 +46,28 @@ func (s *Routes) Feature() route.Feature {
 var masks = []route.Mask{
 	route.Impersonal[listsOutput](),
 	route.Shows[StoredEntries](""),
-	route.Edits("List Kind Author Reason Rule Alert", maskStoredEntry),
+	route.Edits("List Kind Value Author Reason Rule Alert", maskStoredEntry),
 }
 
 func (s *Routes) routes(r route.Router) {
 	route.Add(r, access.Viewer, route.Op{ID: "list-lists", Path: "GET /v1/lists", Tag: "lists", Queued: true,
 		Summary: "List the block, allow and other lists"}, s.listLists)
 	route.Add(r, access.Viewer, route.Op{ID: "list-list-entries", Path: "GET /v1/lists/{name}/entries", Tag: "lists",
-		Audit: access.ActionSearch, Queued: true, Summary: "Search the entries of a list, newest first",
+		Reveals: "q",
+		Audit:   access.ActionSearch, Queued: true, Summary: "Search the entries of a list, newest first",
 		Errors: []int{404}}, s.listEntries)
 	route.Add(r, access.Analyst, route.Op{ID: "add-list-entries", Path: "POST /v1/lists/{name}/entries", Tag: "lists",
+		Reveals: "body",
 		Summary: "Add values to a list", Errors: []int{404, 409, 503}, MaxBody: 4 << 20,
 		Description: "If any value is invalid, none is added. A value that is already on the list gets the new " +
 			"expiry, author and reason, so the request is safe to retry."}, s.addEntries)
 	route.Add(r, access.Analyst, route.Op{ID: "remove-list-entry", Path: "DELETE /v1/lists/{name}/entries/{kind}/{id}",
-		Tag: "lists", Summary: "Remove a value from a list", Errors: []int{404, 503},
+		Reveals: "id",
+		Tag:     "lists", Summary: "Remove a value from a list", Errors: []int{404, 503},
 		Description: "The response has the removed entry."}, s.removeEntry)
 	route.Add(r, access.Viewer, route.Op{ID: "get-entity-lists", Path: "GET /v1/entities/{kind}/{id}/lists",
-		Tag: "lists", Audit: access.ActionView, Summary: "Get the list entries that apply to a value",
+		Reveals: "id",
+		Tag:     "lists", Audit: access.ActionView, Summary: "Get the list entries that apply to a value",
 		Description: "This includes the IP ranges that contain an address."}, s.entityLists)
 }
 
@@ -252,7 +257,10 @@ func showEntries(entries []lists.Entry) *entriesOutput {
 	return out
 }
 
-func maskStoredEntry(_ *personal.Mask, e *StoredEntry) {
+func maskStoredEntry(m *personal.Mask, e *StoredEntry) {
+	if personal.IsKind(e.Kind) {
+		e.Value = m.Hide(e.Value)
+	}
 	if e.Rule == "" { // otherwise the reason is the rule's title
 		bodies.HideComment(&e.Reason)
 	}
@@ -291,10 +299,10 @@ func (s *Routes) emailResolver(ctx context.Context) (entity func(address string)
 	}, func() error { return err }
 }
 
-// listedEntity normalizes a value from a request, which may be a mask.
-func (s *Routes) listedEntity(kind, value string, ofEmail func(address string) string) (string, error) {
-	if s.Privacy != nil {
-		value = s.Privacy.Mask.Reveal(value, new(bool))
+// listedEntity normalizes a value from a request, which may be a mask unless it is an order's id.
+func (s *Routes) listedEntity(ctx context.Context, kind, value string, ofEmail func(string) string) (string, error) {
+	if s.Privacy != nil && personal.IsKind(kind) {
+		value = cmp.Or(personal.From(ctx), s.Privacy.Mask).Reveal(value, new(bool))
 	}
 	if maskText.MatchString(value) {
 		return "", errors.New("this mask is no longer valid; reload the page, or use the real value")
@@ -333,7 +341,7 @@ func (s *Routes) listedEntities(ctx context.Context, b *NewEntries) (entities []
 				continue
 			}
 		}
-		entity, err := s.listedEntity(b.Kind, value, ofEmail)
+		entity, err := s.listedEntity(ctx, b.Kind, value, ofEmail)
 		switch {
 		case failure() != nil:
 			return nil, s.Problem(failure())
@@ -455,7 +463,7 @@ func (s *Routes) addEntries(ctx context.Context, in *addEntriesInput) (*entriesO
 // entityInPath normalizes the value in a path, and makes it the subject of the audit record.
 func (s *Routes) entityInPath(ctx context.Context, in *ListedValue, detail string) (string, error) {
 	unlisted, failure := s.emailResolver(ctx)
-	entity, err := s.listedEntity(in.Kind, in.ID, func(address string) string {
+	entity, err := s.listedEntity(ctx, in.Kind, in.ID, func(address string) string {
 		for _, hash := range provider.PossibleEmailHashes(event.Unpaste(event.TrimText(address))) {
 			if slices.ContainsFunc(s.Lists.Of("email:"+hash), func(e lists.Entry) bool { return e.Active(s.Now()) }) {
 				return "email:" + hash // it may have been listed before its first order, or its orders may have expired

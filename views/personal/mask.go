@@ -11,6 +11,8 @@ import (
 	"crypto/subtle"
 	"encoding/base64"
 	"regexp"
+	"strings"
+	"sync/atomic"
 )
 
 // Mask replaces strings with masks that only the server can decrypt. The same string always gets the same mask, so
@@ -18,6 +20,9 @@ import (
 type Mask struct {
 	mac   []byte
 	block cipher.Block
+
+	isClosed bool         // Reveal leaves masks as they are
+	opened   *atomic.Bool // set by Reveal; nil unless the Mask belongs to one request
 }
 
 // New returns a Mask whose key is derived from a secret that the view servers share. If secret is empty, the key is
@@ -34,8 +39,16 @@ func New(secret string) (*Mask, error) {
 		}
 	}
 	block, err := aes.NewCipher(key[32:])
-	return &Mask{key[:32], block}, err
+	return &Mask{mac: key[:32], block: block}, err
 }
+
+// ForRequest returns a copy of m for one request. The copy reveals masks only if mayReveal is set.
+func (m *Mask) ForRequest(mayReveal bool) *Mask {
+	return &Mask{mac: m.mac, block: m.block, isClosed: !mayReveal, opened: new(atomic.Bool)}
+}
+
+// HasRevealed reports whether a request's Mask has revealed a value. If so, errors must not quote the request.
+func (m *Mask) HasRevealed() bool { return m != nil && m.opened != nil && m.opened.Load() }
 
 type maskKey struct{}
 
@@ -85,18 +98,47 @@ var masks = regexp.MustCompile(maskPrefix + `[A-Za-z0-9_-]{12,}`)
 var filters = []string{"entity", "q", "prefix", "where", "cursor", "about"}
 
 // RevealFilters replaces the masks in a request's filter parameters with their real values, and reports whether it
-// found any. If so, error messages must not echo the request.
+// found any. If so, error messages must not echo the request. A mask stays closed where it stands for something that
+// responses show in plain text, such as a coupon or an order's id.
 func (m *Mask) RevealFilters(params map[string][]string) (found bool) {
 	for _, name := range filters {
 		for i, text := range params[name] {
-			params[name][i] = m.Reveal(text, &found)
+			if name == "where" {
+				params[name][i] = m.revealConditions(text, &found)
+			} else if kind, _, _ := strings.Cut(text, ":"); name != "entity" || IsKind(kind) {
+				params[name][i] = m.Reveal(text, &found)
+			}
 		}
 	}
 	return found
 }
 
+var (
+	equality    = regexp.MustCompile(`^(?:own_)*([\w.]+)!?:`)
+	inCondition = strings.NewReplacer("%", "%25", ",", "%2C")
+)
+
+// revealConditions reveals the masks that a list of conditions compares with personal fields. It escapes the values,
+// or the text after a comma would become a condition of its own.
+func (m *Mask) revealConditions(list string, found *bool) string {
+	conditions := strings.Split(list, ",")
+	for i, text := range conditions {
+		field, _, _ := strings.Cut(text, ":")
+		if name := equality.FindStringSubmatch(text); name != nil &&
+			(name[1] == "customer" || IsLabel(name[1]) || IsLabel(field)) {
+			conditions[i] = masks.ReplaceAllStringFunc(text, func(mask string) string {
+				return inCondition.Replace(m.Reveal(mask, found))
+			})
+		}
+	}
+	return strings.Join(conditions, ",")
+}
+
 // Reveal replaces each valid mask in text with its real value. It sets *found to true if there was at least one.
 func (m *Mask) Reveal(text string, found *bool) string {
+	if m.isClosed {
+		return text
+	}
 	return masks.ReplaceAllStringFunc(text, func(mask string) string {
 		data, err := base64.RawURLEncoding.DecodeString(mask[len(maskPrefix):])
 		if err != nil || len(data) <= tagBytes {
@@ -106,7 +148,9 @@ func (m *Mask) Reveal(text string, found *bool) string {
 		if subtle.ConstantTimeCompare(m.tag(plain), data[:tagBytes]) != 1 {
 			return mask
 		}
-		*found = true
+		if *found = true; m.opened != nil {
+			m.opened.Store(true)
+		}
 		return string(plain)
 	})
 }

@@ -59,3 +59,26 @@ func TestLabelsOfMetricsAreHiddenInEveryFormat(t *testing.T) {
 		}
 	}
 }
+
+func TestMasksOpenOnlyInFiltersOnPersonalData(t *testing.T) {
+	mask, err := personal.New("")
+	if err != nil {
+		t.Fatal(err)
+	}
+	hidden := mask.Hide("a,b")
+	for _, c := range [][3]string{
+		{"where", "coupon:" + hidden + ",customer!:" + hidden, "coupon:" + hidden + ",customer!:a%2Cb"},
+		{"where", hidden + ":x", hidden + ":x"},
+		{"entity", "card:" + hidden, "card:a,b"},
+		{"entity", "order:" + hidden, "order:" + hidden},
+	} {
+		open, closed := map[string][]string{c[0]: {c[1]}}, map[string][]string{c[0]: {c[1]}}
+		request := mask.ForRequest(true)
+		if request.RevealFilters(open); open[c[0]][0] != c[2] || request.HasRevealed() != (c[1] != c[2]) {
+			t.Errorf("%s=%s: got %s, want %s", c[0], c[1], open[c[0]][0], c[2])
+		}
+		if mask.ForRequest(false).RevealFilters(closed) {
+			t.Errorf("%s=%s was revealed for a route that doesn't declare it", c[0], c[1])
+		}
+	}
+}

@@ -61,6 +61,7 @@ var masks = []route.Mask{
 func (s *Routes) routes(r route.Router) {
 	r = r.Needs(s.Cases != nil, alerts.NotHere)
 	route.Add(r, access.Viewer, route.Op{ID: "list-cases", Path: "GET /v1/cases", Tag: "cases", Queued: true,
+		Reveals: "q entity",
 		Follows: route.OnAlerts | route.OnTimer,
 		Summary: "List cases, most money first", Errors: []int{503},
 		Description: "A case must match every filter. To match any of several values, separate them with commas or " +

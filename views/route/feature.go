@@ -62,6 +62,10 @@ type Op struct {
 	// Clocks lists the response's fields that only tell the time, such as "as_of features.to". Live push sends them along
 	// with other changes. Those of meta needn't be listed.
 	Clocks string
+	// Reveals lists where a mask stands for its value, such as "id" or "q entity". These are parameters with which the
+	// route looks up a person or card, or "body" if the handler reveals masks itself. Any other mask is plain text. The
+	// route must show the value only as a mask, and its errors become generic once it has revealed one.
+	Reveals string
 	// HasSecret keeps the request's values out of errors.
 	HasSecret bool
 	// MaxBody and BodyWithin replace the limits of 1 MiB and 5 seconds.
@@ -123,7 +127,8 @@ func (r Router) declare(minRole access.Role, op Op, response reflect.Type) huma.
 		Description: op.Description, DefaultStatus: op.Status, Errors: op.Errors, MaxBodyBytes: op.MaxBody,
 		BodyReadTimeout: op.BodyWithin, Extensions: map[string]any{roleExtension: minRole.String()}}
 	d := declared{minRole: minRole, isOperation: true, isQueued: op.Queued, hasSecret: op.HasSecret,
-		undeclared: s.masks.undeclared(response), follows: op.Follows, clocks: strings.Fields(op.Clocks)}
+		undeclared: s.masks.undeclared(response), follows: op.Follows, clocks: strings.Fields(op.Clocks),
+		reveals: strings.Fields(op.Reveals)}
 	if len(d.undeclared) > 0 {
 		d.minRole = s.Privacy.unmasked(minRole)
 	}

@@ -32,9 +32,6 @@ func (p *Privacy) unmasked(minRole access.Role) access.Role {
 // Hides reports whether the response to the current request will be masked.
 func Hides(ctx context.Context) bool { return personal.From(ctx) != nil }
 
-// revealedKey marks the context of a request whose parameters contained masks.
-type revealedKey struct{}
-
 // sentQueryKey is the context key of a request's query string with its masks still in it.
 type sentQueryKey struct{}
 
@@ -53,33 +50,36 @@ func SentParams(ctx context.Context) url.Values {
 	return params
 }
 
-// withMasks prepares a request from a user who may not see personal data. It puts the mask in the context, and replaces
-// masks in an operation's id and filters with their real values so that links work. The URL path stays unchanged, so
-// headers and logs that echo it still show masks.
+// withMasks prepares a request from a user who may not see personal data. It puts a mask in the context, and reveals
+// the masks in the parameters that the route lists in [Op.Reveals]. The URL path stays unchanged, so headers and logs
+// that echo it still show masks.
 func (s *Server) withMasks(r *http.Request) *http.Request {
-	mask := s.Privacy.Mask
+	d := s.routes[r.Pattern]
+	mask := s.Privacy.Mask.ForRequest(len(d.reveals) > 0 || !d.isOperation)
 	r = r.Clone(context.WithValue(personal.With(r.Context(), mask), sentQueryKey{}, r.URL.RawQuery))
-	if !s.routes[r.Pattern].isOperation {
+	if !d.isOperation {
 		return r
-	}
-	revealed := false
-	if id := r.PathValue("id"); id != "" {
-		r.SetPathValue("id", mask.Reveal(id, &revealed))
 	}
 	// Rebuild the query from what we parse here, so that nothing reaches the handler unchecked. huma treats a semicolon
 	// as part of a value, so we do too.
-	params := SentParams(r.Context())
+	params, lookups := SentParams(r.Context()), url.Values{}
 	for i, cursor := range params["cursor"] {
 		// Accept only masked cursors. With forged ones, a client could find the ids in a sorted list by binary search.
-		if mask.Hide(mask.Reveal(cursor, new(bool))) != cursor {
+		if params["cursor"][i] = s.Privacy.Mask.Reveal(cursor, new(bool)); mask.Hide(params["cursor"][i]) != cursor {
 			params["cursor"][i] = "-" // invalid for every list
 		}
 	}
-	revealed = mask.RevealFilters(params) || revealed
-	r.URL.RawQuery = params.Encode()
-	if revealed {
-		return r.WithContext(context.WithValue(r.Context(), revealedKey{}, true))
+	// Responses show the ids of orders and products, so a lookup of those would show what a mask stands for.
+	if kind, _, _ := strings.Cut(r.PathValue("kind"), ":"); personal.IsKind(kind) {
+		for _, name := range d.reveals {
+			if value := r.PathValue(name); value != "" {
+				r.SetPathValue(name, mask.Reveal(value, new(bool)))
+			}
+			lookups[name] = params[name]
+		}
 	}
+	mask.RevealFilters(lookups) // in place
+	r.URL.RawQuery = params.Encode()
 	return r
 }
 
@@ -87,10 +87,15 @@ func (s *Server) withMasks(r *http.Request) *http.Request {
 // request, so they would reveal the real values.
 func hideProblem(ctx huma.Context, _ string, v any) (any, error) {
 	problem, isProblem := v.(huma.StatusError)
-	if !isProblem || ctx.Context().Value(revealedKey{}) == nil {
+	if !isProblem || !personal.From(ctx.Context()).HasRevealed() && !hasCursor(ctx) {
 		return v, nil
 	}
 	return huma.NewError(problem.GetStatus(), RedactedDetail(problem.GetStatus())), nil
+}
+
+// hasCursor reports whether withMasks has revealed a cursor, which contains the key of a row.
+func hasCursor(ctx huma.Context) bool {
+	return Hides(ctx.Context()) && ctx.Query("cursor") != "" && ctx.Query("cursor") != "-"
 }
 
 // RedactedDetail returns a generic error message for a request that contained masks. A specific message could reveal

@@ -73,6 +73,7 @@ type declared struct {
 	hasSecret   bool
 	follows     Follows
 	clocks      []string
+	reveals     []string
 }
 
 // Handler returns the handler that serves the features' routes. It doesn't run their tasks.

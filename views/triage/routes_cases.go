@@ -58,6 +58,7 @@ func (s *Routes) registerCaseDecisions(r route.Router) {
 	route.Add(r, access.Analyst, route.Op{ID: "decide-case", Path: "POST /v1/cases/{id}/decisions", Tag: "cases",
 		Summary: "Decide a case", Errors: []int{404, 409, 412, 503}, Description: whole}, s.decideCase)
 	route.Add(r, access.Analyst, route.Op{ID: "decide-cases", Path: "POST /v1/cases/decisions", Tag: "cases",
+		Reveals: "body",
 		Summary: "Decide many cases, by their ids or by a filter", Errors: []int{404, 409, 412, 503}, MaxBody: 2 << 20,
 		Description: whole}, s.decideCases)
 	route.Add(r, access.Analyst, route.Op{ID: "undo-case-decision", Path: "POST /v1/cases/undo", Tag: "cases",

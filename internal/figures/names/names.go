@@ -42,6 +42,7 @@ func (s *Routes) Feature() route.Feature {
 
 func (s *Routes) routes(r route.Router) {
 	route.Add(r, access.Viewer, route.Op{ID: "list-names", Path: "GET /v1/names", Tag: "orders", Queued: true,
+		Reveals: "entity",
 		Summary: "Get what the shop calls orders and customers", Errors: []int{422, 503}}, s.listNames)
 }
 

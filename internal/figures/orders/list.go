@@ -111,6 +111,7 @@ type orderListOutput struct{ Body OrderList }
 func (s *Routes) registerOrderList(r route.Router) {
 	r = r.Needs(s.OrderList != nil, "this server can't list orders")
 	route.Add(r, access.Viewer, route.Op{ID: "list-orders", Path: "GET /v1/orders", Tag: "orders",
+		Reveals: "q where",
 		Follows: route.OnOrders, Clocks: "kept_since",
 		Audit: access.ActionSearch, Queued: true, Summary: "List orders, by default newest first", Errors: []int{503},
 		Description: "While the store of facts catches up, meta.partial is true and orders may be missing."},

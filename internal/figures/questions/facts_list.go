@@ -19,6 +19,7 @@ func (s *Routes) registerFacts(r route.Router) {
 	route.Add(r, access.Viewer, route.Op{ID: "list-facts", Path: "GET /v1/facts", Tag: "metrics",
 		Summary: "List the tables, fields and figures that questions can use", Errors: []int{503}}, s.listFacts)
 	route.Add(r, access.Viewer, route.Op{ID: "query-facts", Path: "GET /v1/facts/{table}", Tag: "metrics",
+		Reveals: "where",
 		Follows: route.OnOrders,
 		Queued:  true, Summary: "Filter, group and sort orders, items or events", Errors: []int{404, 422, 503},
 		Description: "Money is grouped by currency unless it is converted. A query that needs too much memory or time " +
@@ -27,6 +28,7 @@ func (s *Routes) registerFacts(r route.Router) {
 		Tag: "metrics", Summary: "Get the definition that turns a question into a streaming metric",
 		Errors: []int{404, 422}}, s.proposeMetric)
 	route.Add(r, access.Viewer, route.Op{ID: "explain-change", Path: "GET /v1/metrics/{name}/why", Tag: "metrics",
+		Reveals: "where",
 		Follows: route.OnOrders,
 		Queued:  true, Summary: "Explain how a figure changed between two periods", Errors: []int{404, 422, 503}},
 		s.explainChange)

@@ -69,6 +69,7 @@ func (s *Routes) routes(r route.Router) {
 	route.Add(r, access.Viewer, route.Op{ID: "list-metrics", Path: "GET /v1/metrics", Tag: "metrics",
 		Summary: "List the available metrics and suggested dashboard defaults", Errors: []int{503}}, s.listMetrics)
 	route.Add(r, access.Viewer, route.Op{ID: "query-metric", Path: "GET /v1/metrics/{name}", Tag: "metrics",
+		Reveals: "where",
 		Follows: route.OnMetrics | route.OnOrders,
 		Queued:  true, Summary: "Query a metric", Errors: []int{404, 422, 503},
 		Description: "Each point is a window of event time, identified by its start. from is inclusive and to is " +

@@ -62,6 +62,7 @@ var masks = []route.Mask{
 func (s *Routes) routes(r route.Router) {
 	r = r.Needs(s.Alerts != nil, NotHere)
 	route.Add(r, access.Viewer, route.Op{ID: "list-alerts", Path: "GET /v1/alerts", Tag: "alerts", Queued: true,
+		Reveals: "q entity",
 		Follows: route.OnAlerts | route.OnTimer,
 		Summary: "List alerts, highest priority first", Errors: []int{422, 503},
 		Description: "An alert must match every filter. To match any of several values, separate them with commas or " +

@@ -83,7 +83,8 @@ const (
 
 func (s *Routes) registerEntityLinks(r route.Router) {
 	route.Add(r, access.Viewer, route.Op{ID: "get-entity-links", Path: "GET /v1/entities/{kind}/{id}/links",
-		Tag: "entities", Audit: access.ActionView, Queued: true,
+		Reveals: "id",
+		Tag:     "entities", Audit: access.ActionView, Queued: true,
 		Summary: "List an entity's orders, its people, what else they use, and their alerts", Errors: []int{404, 503},
 		Description: "People, uses and alerts come from the newest 500 orders, and each list has at most 100 entries. " +
 			"While the server builds its index, meta.partial is true and orders may be missing."}, s.getEntityLinks)

@@ -54,18 +54,21 @@ var masks = []route.Mask{
 
 func (s *Routes) routes(r route.Router) {
 	route.Add(r, access.Viewer, route.Op{ID: "get-entity", Path: "GET /v1/entities/{kind}/{id}", Tag: "entities",
+		Reveals: "id",
 		Follows: route.OnAlerts | route.OnTimer, Clocks: "at features.from features.to",
 		Audit:   access.ActionView,
 		Summary: "Get an entity, such as a card or address, with its features, recent events and alerts",
 		Errors:  []int{404, 503}}, s.getEntity)
 	route.Add(r, access.Viewer, route.Op{ID: "list-entities", Path: "GET /v1/entities/{kind}", Tag: "entities",
-		Audit: access.ActionSearch, Queued: true, Summary: "List entities of one kind by id prefix",
+		Reveals: "prefix",
+		Audit:   access.ActionSearch, Queued: true, Summary: "List entities of one kind by id prefix",
 		Errors:      []int{503},
 		Description: "Results are sorted by id. Use this to find a customer when you know only the start of the id."},
 		s.listEntities)
 	s.registerEntityLinks(r)
 	s.registerTimeline(r)
 	route.Add(r, access.Viewer, route.Op{ID: "get-customer", Path: "GET /v1/customers/{id}", Tag: "entities",
+		Reveals: "id",
 		Follows: route.OnOrders | route.OnAlerts | route.OnTimer, Clocks: "features.from features.to",
 		Audit: access.ActionView, Summary: "Get a customer with their recent orders, features and alerts",
 		Errors: []int{404, 503}}, s.getCustomer)

@@ -63,7 +63,8 @@ type timelineOutput struct{ Body Timeline }
 
 func (s *Routes) registerTimeline(r route.Router) {
 	route.Add(r, access.Viewer, route.Op{ID: "get-customer-timeline", Path: "GET /v1/customers/{id}/timeline",
-		Tag: "entities", Audit: access.ActionView, Queued: true,
+		Reveals: "id",
+		Tag:     "entities", Audit: access.ActionView, Queued: true,
 		Summary: "Get a customer's timeline of orders, payments, shipments, account events, alerts and decisions",
 		Errors:  []int{404, 503},
 		Description: "Entries are ordered by event time and include their arrival time. They cover up to 50 orders " +
