@@ -14,6 +14,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"weir/internal/dev/testkit/kafkatest"
 )
 
@@ -49,7 +52,7 @@ func fill(t *testing.T, disk string) (free func()) {
 	}
 }
 
-// While the disk that holds weir up's broker and tables is full, producers are rejected and /readyz gives the reason.
+// While the disk that holds weir up's broker and tables is full, producers keep retrying and /readyz gives the reason.
 // Processing resumes once there is space, and a kill after that loses nothing.
 func TestFullDiskAndCrash(t *testing.T) {
 	crashKafka(t)
@@ -64,9 +67,15 @@ func TestFullDiskAndCrash(t *testing.T) {
 	up.settled(replayed(t, still, up.kafka, files[0]))
 
 	free := fill(t, disk)
-	refused := weir(t, invocation{args: []string{"replay", "--brokers", up.kafka, files[1]}})
-	if refused.code == 0 {
-		t.Errorf("the disk is full, but all events were accepted:\n%s", refused.out)
+	replay := start(t, "replay", still, "replay", "--strict", "--brokers", up.kafka, files[1])
+	record := &kgo.Record{Topic: "orders", Value: lines[0]}
+	impatient, err := kgo.NewClient(kgo.SeedBrokers(up.kafka), kgo.RecordRetries(0))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer impatient.Close()
+	if err := impatient.ProduceSync(t.Context(), record).FirstErr(); !errors.Is(err, kerr.KafkaStorageError) {
+		t.Errorf("the disk is full, but an event got %v", err)
 	}
 	up.eventually("/readyz doesn't report the full disk", func() string {
 		if status, body := up.get("/readyz", nil); status != http.StatusServiceUnavailable || !strings.Contains(body, "no space left on device") {
@@ -76,7 +85,7 @@ func TestFullDiskAndCrash(t *testing.T) {
 	})
 	free()
 	up.ready()
-	replayed(t, still, up.kafka, files[1])
+	replay.finished()
 	up.keptUp()
 	up.kill()
 

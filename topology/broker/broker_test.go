@@ -343,7 +343,8 @@ func TestAFullDiskRefusesRecordsAndEndsTransactions(t *testing.T) {
 		t.Errorf("the broker says %v", err)
 	}
 	plain := client(t, b.Addr(), kgo.DefaultProduceTopic("rows"))
-	if err := plain.ProduceSync(ctx, kgo.StringRecord("refused")).FirstErr(); !errors.Is(err, kerr.UnknownServerError) {
+	impatient := client(t, b.Addr(), kgo.DefaultProduceTopic("rows"), kgo.RecordRetries(0))
+	if err := impatient.ProduceSync(ctx, kgo.StringRecord("no")).FirstErr(); !errors.Is(err, kerr.KafkaStorageError) {
 		t.Errorf("a record on the full disk: %v", err)
 	}
 	adm := kadm.NewClient(client(t, b.Addr(), kgo.RequestRetries(0)))

@@ -11,7 +11,10 @@ func refused(req kmsg.Request, why error) (kmsg.Response, error) {
 	message, busy := why.Error(), kerr.CoordinatorLoadInProgress.Code
 	switch req := req.(type) {
 	case *kmsg.ProduceRequest:
-		return refusedRecords(req, kerr.UnknownServerError.Code) // what kfake returns when a write fails
+		if req.Version < 4 { // such clients don't know the storage error, so Kafka sends them this one
+			return refusedRecords(req, kerr.NotLeaderForPartition.Code)
+		}
+		return refusedRecords(req, kerr.KafkaStorageError.Code)
 	case *kmsg.EndTxnRequest:
 		resp := req.ResponseKind().(*kmsg.EndTxnResponse)
 		resp.ErrorCode = kerr.CoordinatorNotAvailable.Code

@@ -42,10 +42,13 @@ func openRoom(dir string, log *slog.Logger) *room {
 
 // check updates the disk state, releasing or recreating the reserve as needed. It returns an error while the disk is
 // full.
-func (r *room) check() error {
+func (r *room) check() error { return r.checkFor(0) }
+
+// checkFor is like check, but counts some bytes as already written.
+func (r *room) checkFor(bytes int64) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	reserve, free := filepath.Join(r.dir, reserveFile), r.free(r.dir)
+	reserve, free := filepath.Join(r.dir, reserveFile), r.free(r.dir)-bytes
 	switch {
 	case !r.full && free < minFree:
 		r.full = true
@@ -78,12 +81,25 @@ func (r *room) watch(h *handlers) {
 	}
 	for _, key := range []kmsg.Key{kmsg.Produce, kmsg.OffsetCommit, kmsg.TxnOffsetCommit, kmsg.CreateTopics, kmsg.CreatePartitions} {
 		h.add(key, func(req kmsg.Request) (kmsg.Response, error) {
-			if err := r.check(); err != nil {
+			if err := r.checkFor(bytesToWrite(req)); err != nil {
 				return refused(req, err)
 			}
 			return nil, nil
 		})
 	}
+}
+
+// bytesToWrite returns the space that a request's records take in the journal and the segments. They must fit, because
+// kfake answers a failed write with an error that clients don't retry.
+func bytesToWrite(req kmsg.Request) (bytes int64) {
+	if produce, ok := req.(*kmsg.ProduceRequest); ok {
+		for _, t := range produce.Topics {
+			for _, p := range t.Partitions {
+				bytes += 2 * int64(len(p.Records))
+			}
+		}
+	}
+	return bytes
 }
 
 // Writable returns an error if the broker is refusing records because its disk is full.

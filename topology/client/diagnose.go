@@ -35,6 +35,9 @@ func (e *Error) Unwrap() error { return e.Err }
 
 const knockTimeout = 2 * time.Second
 
+// embeddedTimeoutRemedy names the disk, because producers retry while it is full, and then report only a timeout.
+const embeddedTimeoutRemedy = "check whether the disk is full or this machine is overloaded, then retry"
+
 // Diagnose turns an error of a Kafka client into an *Error that names cause and remedy. Where the error alone does not
 // tell (a closed connection may be TLS against plain text, plain text against TLS, or missing SASL), it knocks on the
 // brokers once to find out. An error that is not about connecting comes back as it is.
@@ -44,12 +47,16 @@ func Diagnose(cfg Config, err error) error {
 		return err
 	}
 	e := &Error{Broker: strings.Join(cfg.Brokers, ","), Err: err}
-	if e.fromSASL(cfg, err) || e.fromCertificate(err) || e.fromNetwork(err) {
+	if e.fromSASL(cfg, err) || e.fromCertificate(err) || e.fromNetwork(cfg, err) {
 		return e
 	}
-	if cfg.Dial != nil && errors.Is(err, kerr.UnknownServerError) { // Kafka has no final error for a full disk
+	if cfg.Dial != nil && (errors.Is(err, kerr.UnknownServerError) || errors.Is(err, kerr.KafkaStorageError)) {
 		e.Cause = "the embedded broker can't write, probably because the disk is full"
 		e.Remedy = "free some space on the disk of the data folder"
+		return e
+	}
+	if cfg.Dial != nil && errors.Is(err, kgo.ErrRecordTimeout) && !TopicGone(err) {
+		e.Cause, e.Remedy = "the embedded broker didn't store the records in time", embeddedTimeoutRemedy
 		return e
 	}
 	if !connectionLost(err) {
@@ -148,7 +155,7 @@ func (e *Error) fromCertificate(err error) bool {
 	return true
 }
 
-func (e *Error) fromNetwork(err error) bool {
+func (e *Error) fromNetwork(cfg Config, err error) bool {
 	var dns *net.DNSError
 	var dial *net.OpError
 	if errors.As(err, &dial) && dial.Op == "dial" && dial.Addr != nil {
@@ -161,6 +168,9 @@ func (e *Error) fromNetwork(err error) bool {
 	case errors.Is(err, syscall.ECONNREFUSED):
 		e.Cause = "connection refused: nothing is listening at that address"
 		e.Remedy = "start Kafka there (`weir up` includes a broker), or correct the brokers setting"
+		if len(cfg.Brokers) > 1 {
+			e.Remedy = "start that broker, or correct the brokers setting if it has moved"
+		}
 	case errors.Is(err, syscall.EHOSTUNREACH), errors.Is(err, syscall.ENETUNREACH):
 		e.Cause = "no route to that address"
 		e.Remedy = "check the address, the VPN and the firewall"
@@ -177,7 +187,7 @@ func (e *Error) fromNetwork(err error) bool {
 func knock(cfg Config, broker string, e *Error) bool {
 	conn, err := net.DialTimeout("tcp", broker, knockTimeout)
 	if err != nil {
-		return e.fromNetwork(err)
+		return e.fromNetwork(cfg, err)
 	}
 	conn.Close()
 	plainText, encrypted := speaksPlain(broker), false
@@ -197,6 +207,9 @@ func knock(cfg Config, broker string, e *Error) bool {
 	case errors.Is(e.Err, context.DeadlineExceeded), errors.Is(e.Err, os.ErrDeadlineExceeded):
 		e.Cause = "the broker is reachable, but this request timed out"
 		e.Remedy = "check whether the broker or this machine is overloaded, then retry"
+		if cfg.Dial != nil {
+			e.Remedy = embeddedTimeoutRemedy
+		}
 	case cfg.SASL.Mechanism == "":
 		e.Cause = "the broker closed the connection without responding, so it probably requires SASL"
 		e.Remedy = "set sasl.mechanism, sasl.username and sasl.password_file, or use a listener without SASL"

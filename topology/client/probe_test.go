@@ -22,6 +22,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
 
@@ -245,6 +246,15 @@ func TestOnlyTheEmbeddedBrokersUnknownErrorSuggestsAFullDisk(t *testing.T) {
 		err := Diagnose(cfg, kerr.UnknownServerError)
 		if embedded := cfg.Dial != nil; strings.Contains(err.Error(), "disk is full") != embedded {
 			t.Errorf("embedded %v: %v", embedded, err)
+		}
+	}
+}
+
+func TestATimeoutAtTheEmbeddedBrokerSuggestsAFullDisk(t *testing.T) {
+	for _, cause := range []error{kgo.ErrRecordTimeout, context.DeadlineExceeded} {
+		cfg := Config{Brokers: cluster(t).ListenAddrs(), Dial: new(net.Dialer).DialContext}
+		if err := Diagnose(cfg, cause); !strings.Contains(err.Error(), "disk is full") {
+			t.Errorf("%v: %v", cause, err)
 		}
 	}
 }

@@ -60,7 +60,7 @@ func cutJournal(path string, failure error) (bool, error) {
 		err = os.Rename(cut, name)
 	}
 	if err != nil {
-		return false, errors.Join(fmt.Errorf("truncating a corrupt journal: %w", err), os.Remove(cut))
+		return false, errors.Join(fmt.Errorf("removing an unfinished write from the journal: %w", err), os.Remove(cut))
 	}
 	return true, nil
 }

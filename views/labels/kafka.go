@@ -38,7 +38,8 @@ func (k Kafka) Send(ctx context.Context, labels []Label) error {
 		}
 		err = cl.ProduceSync(ctx, records...).FirstErr()
 	}
-	if errors.Is(err, kerr.UnknownServerError) { // such as a full disk
+	if errors.Is(err, kerr.UnknownServerError) || k.Config.Dial != nil && err != nil && !client.TopicGone(err) {
+		// A full disk is the likely cause, and the embedded broker has no ACLs.
 		return fmt.Errorf("%w to topic %s: %w", ErrNotSent, k.Topic, client.Diagnose(k.Config, err))
 	}
 	if err != nil {
