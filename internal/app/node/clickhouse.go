@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"strings"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -34,5 +35,5 @@ func (n *Node) startClickHouseSink(context.Context) error {
 
 func (n *Node) newClickHouseSink() (*clickhouse.Sink, error) {
 	return clickhouse.New(clickhouse.Config{Kafka: n.Kafka, Names: n.Names(), Database: n.ClickHouse, Logger: n.Logger,
-		Registry: n.shared.Registry, Session: n.SessionTimeout})
+		Registry: n.shared.Registry, Session: n.SessionTimeout, PublicURL: strings.TrimRight(n.Serve.PublicURL, "/")})
 }

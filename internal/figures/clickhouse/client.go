@@ -30,6 +30,10 @@ const (
 	connectTimeout = 5 * time.Second
 	callTimeout    = time.Minute // unless the context has a deadline
 
+	// maxReplicaDelay is the delay in seconds from which a cluster's replica isn't read. A running insert counts as
+	// delay. Every replica has every finished insert, so this only excludes one that is new or has lost its data.
+	maxReplicaDelay = "30"
+
 	// MaxParamBytes is the size of one encoded parameter that a server accepts by default (http_max_field_value_size).
 	MaxParamBytes = 128 << 10
 )
@@ -100,9 +104,10 @@ var ErrUnavailable = errors.New("ClickHouse is unavailable")
 func (e *Error) Is(target error) bool {
 	const tooManyQueries, socketTimeout, network, noReplica, staleReplicas, keeper = 202, 209, 210, 279, 369, 999
 	const unknownUser, wrongPassword, noPassword, denied, loginFailed = 192, 193, 194, 497, 516
+	const replicaBehind = 289
 	return target == ErrUnavailable && slices.Contains([]int{0, CodeUnknownTable, CodeUnknownDatabase, tooManyQueries,
 		socketTimeout, network, noReplica, staleReplicas, keeper, unknownUser, wrongPassword, noPassword, denied,
-		loginFailed}, e.Code)
+		loginFailed, replicaBehind}, e.Code)
 }
 
 // Params has the values for placeholders such as {name:String}. A value is a string, int, int64 or float64, or a slice
@@ -162,9 +167,11 @@ func (db *DB) post(ctx context.Context, settings url.Values, contentType string,
 	defer cancel()
 	settings.Set("max_execution_time", strconv.Itoa(max(1, int(time.Until(deadline).Seconds())+1)))
 	settings.Set("wait_end_of_query", "1") // or an error could follow a status of 200 and some rows
-	if db.cfg.Cluster != "" {              // everyone uses the same replica, and none that has fallen behind
+	// Behind a load balancer, as in ClickHouse Cloud, a read could otherwise miss an insert that another replica took.
+	settings.Set("select_sequential_consistency", "1")
+	if db.cfg.Cluster != "" { // everyone uses the same replica, and none that has fallen behind
 		maps.Copy(settings, url.Values{"load_balancing": {"in_order"}, "prefer_localhost_replica": {"0"},
-			"max_replica_delay_for_distributed_queries":          {"1"},
+			"max_replica_delay_for_distributed_queries":          {maxReplicaDelay},
 			"fallback_to_stale_replicas_for_distributed_queries": {"0"}})
 	}
 	r, err := http.NewRequestWithContext(call, http.MethodPost, db.server+"/?"+settings.Encode(), bytes.NewReader(body))

@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -74,5 +75,47 @@ func TestChunksFitIntoAParameter(t *testing.T) {
 	}
 	if len(chunks) != 3 || !slices.Equal(slices.Concat(chunks...), ids) {
 		t.Errorf("got %d chunks, or other ids", len(chunks))
+	}
+}
+
+func TestReadsSeeEveryInsertAndTolerateARunningOne(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		const delay = 5 // seconds; ClickHouse reads a replica only if that is below the limit
+		limit, err := strconv.Atoi(r.FormValue("max_replica_delay_for_distributed_queries"))
+		if err == nil && delay >= limit {
+			http.Error(w, "Code: 369. DB::Exception: all replicas are stale", http.StatusInternalServerError)
+		} else if r.FormValue("select_sequential_consistency") == "1" {
+			_, _ = io.WriteString(w, "\x01\x01n\x05Int16\x01\x00")
+		} else {
+			_, _ = io.WriteString(w, "\x01\x01n\x05Int16")
+		}
+	}))
+	defer server.Close()
+	for _, cluster := range []string{"", "main"} {
+		db, err := Open(sink.ClickHouse{URL: server.URL, Cluster: cluster})
+		check(t, err)
+		rows := 0
+		if err := db.Query(t.Context(), "SELECT", nil, func([]Value) error { rows++; return nil }); rows != 1 {
+			t.Errorf("cluster %q: got %d rows and %v", cluster, rows, err)
+		}
+		db.Close()
+	}
+}
+
+func TestOnlyARestoredCopyAtAnotherAddressIsRefused(t *testing.T) {
+	const here, there = "https://weir.example.com", "https://staging.example.com"
+	for name, c := range map[string]struct {
+		stored       *string
+		topicID, url string
+		isRefused    bool
+	}{
+		"a move": {new(here), "a", there, false}, "a recovery": {new(here), "b", here, false},
+		"a copy": {new(here), "b", there, true}, "a copy without an address": {new(here), "b", "", true},
+		"an earlier version's": {nil, "b", there, false},
+	} {
+		err := Progress{0: {TopicID: "a", PublicURL: c.stored}}.CheckOriginal(c.topicID, c.url)
+		if (err != nil) != c.isRefused {
+			t.Errorf("%s: got %v", name, err)
+		}
 	}
 }

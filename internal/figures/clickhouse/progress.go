@@ -32,6 +32,8 @@ type Position struct {
 
 	KeptSince, TableSince event.UnixMilli // see orders.ArchiveNote
 
+	PublicURL *string // the writer's serve.public_url; earlier versions didn't store it
+
 	Version int64     // see Claim
 	Claim   int64     // the version at which its owner took over
 	Changed int64     // the version of the last batch that had records
@@ -41,7 +43,8 @@ type Position struct {
 // Restart moves to the start of a partition, and begins to fill it.
 func (p *Position) Restart(is sink.Partition, now time.Time) {
 	*p = Position{Topic: is.Topic, Partition: is.Partition, TopicID: is.TopicID, Next: is.Start, SeenAt: now,
-		IsFilling: true, FillSince: p.Version + versionStep, Version: p.Version, Claim: p.Claim, Changed: p.Version}
+		IsFilling: true, FillSince: p.Version + versionStep, Version: p.Version, Claim: p.Claim, Changed: p.Version,
+		PublicURL: p.PublicURL}
 }
 
 // Progress has the position of each source.

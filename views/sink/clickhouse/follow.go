@@ -86,6 +86,9 @@ func (f *follower) claim(ctx context.Context) error {
 	if f.writer, err = f.db.Claim(ctx, sources...); err != nil {
 		return err
 	}
+	for _, p := range f.writer.Positions {
+		p.PublicURL = &f.cfg.PublicURL
+	}
 	f.writer.BeforeRemoving = f.awaitArchive
 	f.writer.OnCorrupt = func(key string, err error) {
 		f.health.Skipped.Inc()

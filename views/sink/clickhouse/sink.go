@@ -51,6 +51,8 @@ type Config struct {
 	Logger   *slog.Logger
 	Registry prometheus.Registerer // optional
 	Session  time.Duration         // after which others replace a dead instance; 0 means 10 s
+	// PublicURL tells a restored copy from its original, whose database it must not take.
+	PublicURL string
 }
 
 // Sink is one member of the group.
@@ -166,7 +168,15 @@ func (s *Sink) prepare(ctx context.Context, admin *kadm.Client) error {
 	if err != nil {
 		return fmt.Errorf("topic %s: %w", s.changelog, client.Diagnose(s.cfg.Kafka, err))
 	}
-	return s.db.Create(ctx, database.Owner(s.changelog, cluster.Cluster))
+	if err := s.db.Create(ctx, database.Owner(s.changelog, cluster.Cluster)); err != nil {
+		return err
+	}
+	table, err := s.partitions(ctx, admin, s.changelog)
+	if err != nil || len(table) == 0 {
+		return err
+	}
+	stored, err := s.db.Progress(ctx)
+	return cmp.Or(err, stored.CheckOriginal(table[0].TopicID, s.cfg.PublicURL))
 }
 
 func (s *Sink) partitions(ctx context.Context, admin *kadm.Client, topic string) ([]sink.Partition, error) {

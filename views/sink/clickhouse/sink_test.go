@@ -23,8 +23,13 @@ func must(t *testing.T, err error) {
 }
 
 func startSink(t *testing.T, tables *sinktest.Tables, url string) (s *Sink, stop func()) {
+	return startSinkAt(t, tables, url, "")
+}
+
+func startSinkAt(t *testing.T, tables *sinktest.Tables, url, publicURL string) (s *Sink, stop func()) {
 	s, err := New(Config{Kafka: tables.Kafka, Names: tables.Names, Database: sink.ClickHouse{URL: url},
-		Logger: slog.New(slog.NewTextHandler(t.Output(), nil))})
+		PublicURL: publicURL,
+		Logger:    slog.New(slog.NewTextHandler(t.Output(), nil))})
 	must(t, err)
 	s.checkEvery = 300 * time.Millisecond
 	ctx, cancel := context.WithCancel(t.Context())
@@ -120,4 +125,12 @@ func TestTheGroupFollowsItsTopicsThroughOutagesAndRebuilds(t *testing.T) {
 
 	other, _ := startSink(t, sinktest.New(t), server.URL)
 	awaitFailure(other, "belongs to another installation")
+
+	stopFirst()
+	_, err = tables.Admin.DeleteTopic(ctx, topology.TableOrders) // a restore also gives it a new id
+	must(t, err)
+	_, err = tables.Admin.CreateTopic(ctx, 1, 1, nil, topology.TableOrders)
+	must(t, err)
+	copied, _ := startSinkAt(t, tables, server.URL, "https://staging.example.com")
+	awaitFailure(copied, "this may be a copy")
 }
