@@ -11,8 +11,14 @@ import (
 	"testing"
 
 	"github.com/klauspost/compress/zstd"
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"weir/internal/dev/testkit/tier"
+	"weir/topology"
 	"weir/views/doctor"
 )
 
@@ -129,4 +135,27 @@ func TestUpgradeCheckFindsWhatThisVersionCannotRead(t *testing.T) {
 	if c.Level != doctor.Problem || !strings.Contains(c.Finding, "version 2") {
 		t.Errorf("%+v", c)
 	}
+}
+
+func TestUpgradeCheckNamesEveryMissingTopicAndFailsIfItCannotCheck(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	c, broker := cluster(t)
+	args := []string{"upgrade", "check", "--data", t.TempDir(), "--brokers", broker}
+	mustSucceed(t, "topics", "--ensure", "--brokers", broker)
+	wantOutput(t, weir(t, invocation{args: args}), 0, "no new topics")
+
+	missing := []string{topology.TableAlerts, topology.Cases, topology.Connections, topology.Health}
+	if _, err := kadm.NewClient(dial(t, broker)).DeleteTopics(t.Context(), missing...); err != nil {
+		t.Fatal(err)
+	}
+	wantOutput(t, weir(t, invocation{args: args}), 0, "this version creates "+strings.Join(missing, ", "))
+
+	if err := dial(t, broker).ProduceSync(t.Context(), &kgo.Record{Topic: topology.TableOrders,
+		Key: []byte("o-1")}).FirstErr(); err != nil {
+		t.Fatal(err)
+	}
+	c.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.Fetch}, Topic: topology.TableOrders, Count: -1,
+		Err: kerr.TopicAuthorizationFailed})
+	mustFail(t, "couldn't check "+topology.TableOrders, args...)
 }

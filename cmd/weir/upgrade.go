@@ -25,11 +25,15 @@ func newUpgrade(sys system) *cobra.Command {
 			Long: long(`Checks whether this version of weir can use the running version's data folder, rows
 in Kafka, fraud rules and metrics. It also lists new topics and ACLs. It changes nothing.`,
 				`Run the new binary on the same machine, and with the same user and configuration, as the old one. If you
-use weir up, keep it running so that all checks can run.`),
+use weir up, keep it running so that all checks can run. The exit code is 1 if it finds a problem,
+or can't check something in Kafka.`),
 			Example: `  ./weir-new upgrade check --config weir.yaml
   ./weir-new upgrade check --brokers kafka:9092 --data /var/lib/weir`,
 			Args: cobra.NoArgs,
-		}, func(ctx context.Context, a *app, _ []string) error { return a.printChecks(checkup.Upgrade(ctx, a.Env)) }),
+		}, func(ctx context.Context, a *app, _ []string) error {
+			checks, err := checkup.Upgrade(ctx, a.Env)
+			return cmp.Or(a.printChecks(checks, err), checkup.Incomplete(checks))
+		}),
 		newCompare(sys), newSwitch(sys), newRemove(sys))
 }
 

@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -43,18 +44,43 @@ func (c *Config) topics(ctx context.Context, adm *kadm.Client, seen visible) []C
 	return append(checks, replicas(infos, len(brokers.Brokers)))
 }
 
-// created lists the missing topics that this version would create.
+// created lists the missing topics that this version would create, and the optional ones that this user can't see.
 func (c *Config) created(ctx context.Context, adm *kadm.Client) Check {
 	infos, err := c.described(ctx, adm)
 	if err != nil {
 		return failed("topics", client.Diagnose(c.Kafka, err))
 	}
 	missing := named(infos, func(t *client.TopicInfo) bool { return t.Missing })
-	if len(missing) > 0 {
-		return Check{"topics", Warning, "this version creates " + strings.Join(missing, ", "),
-			"if weir process isn't allowed to create topics, run the new version's weir topics --ensure first"}
+	var hidden []string
+	for _, spec := range c.Optional { // one by one, because a single denial fails the whole request
+		found, err := adm.ListTopics(ctx, spec.Name)
+		switch err = cmp.Or(err, found.Error()); {
+		case client.TopicGone(err):
+			missing = append(missing, spec.Name)
+		case client.IsDenied(err):
+			hidden = append(hidden, spec.Name)
+		case err != nil:
+			return failed("topics", client.Diagnose(c.Kafka, err))
+		}
 	}
-	return Check{"topics", OK, "no new topics", ""}
+	return newTopics(missing, hidden)
+}
+
+// newTopics words the result of created. A hidden topic may be missing too, because Kafka denies both alike.
+func newTopics(missing, hidden []string) Check {
+	var findings []string
+	remedy := "if weir isn't allowed to create topics, run the new version's weir topics --ensure first"
+	if len(missing) > 0 {
+		findings = append(findings, "this version creates "+strings.Join(missing, ", "))
+	}
+	if len(hidden) > 0 {
+		findings = append(findings, "missing, or hidden from this Kafka user: "+strings.Join(hidden, ", "))
+		remedy = "apply the new version's weir topics acls, and run its weir topics --ensure"
+	}
+	if len(findings) == 0 {
+		return Check{"topics", OK, "no new topics", ""}
+	}
+	return Check{"topics", Warning, strings.Join(findings, "; "), remedy}
 }
 
 func (c *Config) described(ctx context.Context, adm *kadm.Client) ([]client.TopicInfo, error) {

@@ -56,7 +56,9 @@ func Rows(ctx context.Context, kafka client.Config, adm *kadm.Client, names topo
 			Remedy: "look for changes to this table in the release notes"}
 	}
 	starts, ends, err := client.Bounds(ctx, adm, topic)
-	if err != nil {
+	if client.TopicGone(err) {
+		return doctor.Check{Name: topic, Level: doctor.OK, Finding: "doesn't exist yet, so there are no rows to read"}
+	} else if err != nil {
 		return doctor.Check{Name: topic, Level: doctor.Unknown, Finding: err.Error(),
 			Remedy: "run weir doctor for details"}
 	}
@@ -76,8 +78,12 @@ func Rows(ctx context.Context, kafka client.Config, adm *kadm.Client, names topo
 		}
 	}
 	if err != nil {
+		remedy := "run this as the Kafka user of weir process"
+		if ctx.Err() != nil {
+			remedy = "run this again once the brokers respond"
+		}
 		return doctor.Check{Name: topic, Level: doctor.Unknown, Finding: client.Diagnose(kafka, err).Error(),
-			Remedy: "run this as the Kafka user of weir process"}
+			Remedy: remedy}
 	}
 	return f.check(topic)
 }

@@ -5,8 +5,10 @@ package checkup
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"log/slog"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -29,8 +31,12 @@ import (
 	"weir/views/upgrade"
 )
 
-// doctorWithin is the timeout for all checks together.
-const doctorWithin = time.Minute
+const (
+	// doctorWithin is the timeout for the doctor's checks together, and for each step of the upgrade's.
+	doctorWithin = time.Minute
+	// localTables names the check of the tables in the data folder.
+	localTables = "local tables"
+)
 
 // Doctor checks this machine, the cluster, and the installation on it.
 func Doctor(ctx context.Context, e *env.Env) ([]doctor.Check, error) {
@@ -47,10 +53,25 @@ func Doctor(ctx context.Context, e *env.Env) ([]doctor.Check, error) {
 func Upgrade(ctx context.Context, e *env.Env) ([]doctor.Check, error) {
 	local := slices.Concat(upgrade.Broker(e.BrokerDir()), upgrade.Tables(e.GroupsDir()), upgrade.Tables(e.ViewsDir()))
 	checks, err := examine(ctx, e,
-		func(ctx context.Context, c *doctor.Config, _ client.ClusterInfo, cl *kgo.Client) []doctor.Check {
+		func(_ context.Context, c *doctor.Config, _ client.ClusterInfo, cl *kgo.Client) []doctor.Check {
 			return checkStored(ctx, e, c, kadm.NewClient(cl))
 		})
 	return append(local, checks...), err
+}
+
+// Incomplete returns an error if some of Upgrade's checks couldn't run. Local tables don't count: they are in use while
+// weir runs, and any version can restore them from Kafka.
+func Incomplete(checks []doctor.Check) error {
+	var names []string
+	for _, c := range checks {
+		if c.Level == doctor.Unknown && c.Name != localTables {
+			names = append(names, c.Name)
+		}
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	return fmt.Errorf("couldn't check %s; fix that and run this again before you upgrade", strings.Join(names, ", "))
 }
 
 // examine connects to the cluster, and returns the results of check. If it is unreachable, that is the only result.
@@ -120,16 +141,21 @@ func doctorConfig(e *env.Env) (*doctor.Config, error) {
 	return c, nil
 }
 
-// checkStored checks the topics, definitions and rows in Kafka.
+// checkStored checks the topics, definitions and rows in Kafka. Each table has its own timeout, because a busy cluster
+// can take long to send the samples.
 func checkStored(ctx context.Context, e *env.Env, c *doctor.Config, adm *kadm.Client) []doctor.Check {
-	checks := c.Upgrade(ctx, adm)
+	first, cancel := context.WithTimeout(ctx, doctorWithin)
+	defer cancel()
+	checks := c.Upgrade(first, adm)
 	if e.Rules.File != configs.RulesOff {
-		checks = append(checks, checkBook(ctx, e, "fraud rules", rules.Open))
+		checks = append(checks, checkBook(first, e, "fraud rules", rules.Open))
 	}
-	checks = append(checks, checkBook(ctx, e, "metrics", metricbook.Open))
+	checks = append(checks, checkBook(first, e, "metrics", metricbook.Open))
 	for _, g := range topology.StandardGroups() {
 		if g.Runs != topology.WithRules || e.Rules.File != configs.RulesOff {
+			ctx, cancel := context.WithTimeout(ctx, doctorWithin)
 			checks = append(checks, upgrade.Rows(ctx, e.Kafka, adm, e.Names(), g.Table()))
+			cancel()
 		}
 	}
 	return checks
