@@ -76,7 +76,8 @@ func newTopology(sys system) *cobra.Command {
 	return command(sys, &cobra.Command{
 		Use:   "topology",
 		Short: "Print the graph of topics and groups",
-		Long:  "Prints the graph of topics, groups and tables with their configured names.",
+		Long: `Prints the graph of topics, groups and tables with their configured names. It shows the path of
+events, and leaves out most topics of view servers; weir topics lists all.`,
 		Example: `  weir topology
   weir topology --format mermaid`,
 		Args: cobra.NoArgs,

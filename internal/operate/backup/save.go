@@ -168,7 +168,7 @@ func (c *Cluster) awaitStop(ctx context.Context, tables []string) (map[tablePart
 		}
 		if time.Now().After(deadline) || !retry.Pause(ctx, pollEvery) {
 			return nil, fmt.Errorf("`weir process` is still running (%s); stop all instances first, "+
-				"or pass --data to back up `weir up`", strings.Join(instances, ", "))
+				"or back up `weir up` with --data and without --brokers", strings.Join(instances, ", "))
 		}
 	}
 	return c.ends(ctx, tables)
