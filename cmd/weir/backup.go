@@ -39,7 +39,8 @@ func newRestore(sys system) *cobra.Command {
 cluster that doesn't have weir's topics yet. It verifies the whole file first, and never overwrites
 data.`,
 			`The copy polls your real stores and notifies your real receivers, like the original. With --trial,
-it does neither until you start it with --end-trial.`,
+it does neither until you start it with --end-trial. A copy with another serve.public_url leaves the
+original's webhooks alone until you run weir connect move.`,
 			`Afterwards, repeat any erasures and token revocations made since the backup.`),
 		Example: `  weir restore shop.tar.zst --data /var/lib/weir
   weir restore shop.tar.zst --brokers kafka:9092

@@ -236,6 +236,7 @@ func TestOnlyAdminsConnectAndKeysStaySecret(t *testing.T) {
 		up.wantStatus(http.StatusUnauthorized, "", r.method, r.path, r.body)
 		up.wantStatus(http.StatusForbidden, analyst, r.method, r.path, r.body)
 	}
+	up.wantStatus(http.StatusForbidden, analyst, http.MethodPost, own+"/move", "")
 	// weir takes this name for a public one. It leads to the store, which would notice a request.
 	public := strings.Replace(store.server.URL, "127.0.0.1", "localhost.", 1)
 	for provider, secret := range map[string]string{"woocommerce": secret, "stripe": "rk_live_1", "shopify": "shpat_1"} {

@@ -45,6 +45,10 @@ if books differ, a key is refused, or a provider can't be read.`,
 from then on. With off, it holds no more orders, but still releases those that it has held.`,
 			Example: "  weir connect holds shop.example.com on",
 			Args:    expect(2, 2, "expected a connection's id, and on or off")}, switchHolds),
+		below(sys, connectionsKeys, "move ID", &cobra.Command{Short: "Move weir's webhooks to its new address",
+			Long: `After serve.public_url has changed, creates a connection's webhooks for the new address, and deletes
+those for the old one. Don't run it on a copy whose original is still in use.`,
+			Example: "  weir connect move shop.example.com", Args: oneConnection}, moveWebhooks),
 		below(sys, connectionsKeys, "remove ID", &cobra.Command{Short: "Stop reading a store or account",
 			Long: `Removes a connection, deletes the webhooks that weir created, and says what is left to do by hand.
 Its orders stay, and adding it again goes on from the same position.`,
@@ -103,6 +107,16 @@ func removeConnection(ctx context.Context, a *app, args []string) error {
 	}
 	_, err = fmt.Fprintf(a.out, "removed %s; its orders stay\n", args[0])
 	a.printToDo(&list)
+	return err
+}
+
+func moveWebhooks(ctx context.Context, a *app, args []string) error {
+	list, err := a.askConnections(ctx, http.MethodPost, "/"+url.PathEscape(args[0])+"/move", nil)
+	if err != nil {
+		return err
+	}
+	_, err = fmt.Fprintf(a.out, "moving the webhooks of %s to %s; `weir connect list` shows the result\n", args[0],
+		list.PublicURL)
 	return err
 }
 
@@ -244,8 +258,12 @@ func printConnection(out io.Writer, c *api.ProviderConnection) error {
 	if c.Polled != nil {
 		lines.add("last poll", c.Polled.Local().Format(time.DateTime))
 	}
-	if h := c.Webhooks; h.Managed || h.Active+h.Disabled > 0 {
-		lines.add("webhooks", fmt.Sprintf("%d active, %d disabled", h.Active, h.Disabled))
+	if h := c.Webhooks; h.Managed && !h.Elsewhere || h.Active+h.Disabled > 0 {
+		counts := fmt.Sprintf("%d active, %d disabled", h.Active, h.Disabled)
+		if h.Checked != nil {
+			counts += ", as of " + h.Checked.Local().Format(time.DateTime)
+		}
+		lines.add("webhooks", counts)
 	}
 	lines.add("webhooks", c.Webhooks.Problem)
 	if h := c.Holds; h != nil {

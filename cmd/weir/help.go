@@ -34,7 +34,7 @@ func formatsOf(c *cobra.Command) []string {
 // subcommand gets all of its parent's flags, and scripts may already pass them, so they are still accepted.
 var ignoredFlags = []struct{ commands, flags string }{
 	{"(rules|metrics) (apply|diff|export|rollback|check)|rules (enable|shadow|disable|retire|warm|action|tune)", formatFlag},
-	{"tokens revoke|webhooks test|verdicts test|features export|(connect|connections) remove", formatFlag},
+	{"tokens revoke|webhooks test|verdicts test|features export|(connect|connections) (move|remove)", formatFlag},
 	{"rules (check|test|cost)|metrics check", "brokers|tls.*|sasl-.*|prefix|rules|schema-registry"},
 	{"(rules|metrics) (apply|diff|list|show|export|history|rollback|enable|shadow|disable|retire)", "schema-registry"},
 	{"rules (upgrade|action|tune)|model (import|list)", "schema-registry"},

@@ -190,6 +190,7 @@ var examples = map[string]example{
 	"check-connection":   {body: `{"provider":"woocommerce","secret":"walked"}`, status: http.StatusUnprocessableEntity},
 	"add-connection":     {body: `{"provider":"woocommerce","secret":"walked"}`, status: http.StatusUnprocessableEntity},
 	"delete-connection":  {paths: []string{"/v1/settings/connections/unknown"}, status: http.StatusNotFound},
+	"move-webhooks":      {paths: []string{"/v1/settings/connections/unknown/move"}, status: http.StatusNotFound},
 	"compare-connection": {paths: []string{"/v1/settings/connections/unknown/compare"}, status: http.StatusNotFound},
 	"switch-holds": {paths: []string{"/v1/settings/connections/unknown/holds"}, body: `{"on":true}`,
 		status: http.StatusNotFound},

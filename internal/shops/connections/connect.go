@@ -75,8 +75,10 @@ func (s *Service) Connect(ctx context.Context, author string, change *Connection
 	}
 	// Asked also restarts a poller that is pausing, if the same key is entered with more permissions.
 	c.ManagesWebhooks, c.Asked = change.Webhooks, time.Now().UTC()
-	how := settings.Connecting{Replaces: change.Replaces, Adopts: change.Adopt, Holds: change.Holds,
-		WebhookURL: s.subscription(c).URL}
+	how := settings.Connecting{Replaces: change.Replaces, Adopts: change.Adopt, Holds: change.Holds}
+	if change.Webhooks { // asking for them with the key also confirms a move
+		how.WebhookURL = s.ownURL(c)
+	}
 	old := withID(s.connections(), cmp.Or(change.Replaces, settings.ConnectionID(s.Settings.StoreOf(c).Name)))
 	if *cmp.Or(change.Holds, new(!old.HoldsSince.IsZero())) {
 		if err := s.mayHold(ctx, c); err != nil {

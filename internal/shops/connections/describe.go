@@ -33,6 +33,7 @@ type view struct {
 
 	needs        []string // see Service.needs
 	awaitsStores bool
+	ownURL       string // see Service.ownURL
 }
 
 // failure returns the failure that matters most, or the zero value. Polls make up for webhooks.
@@ -63,6 +64,11 @@ func (v *view) describe(now time.Time) ProviderConnection {
 		out.Webhooks.Problem = ""
 	} else if out.Webhooks.Problem == "" && p.Webhooks.Disabled > 0 {
 		out.Webhooks.Problem = v.title + " has disabled webhooks. Polls still get every order, but later; enable them there"
+	}
+	// Without a stored address, only a look at the provider shows whether they come here.
+	if address, isElsewhere := webhooksElsewhere(v.Connection, v.ownURL); isElsewhere && v.ManagesWebhooks &&
+		v.ownURL != "" && (address != "" || p.Webhooks.Checked != nil && p.Webhooks.Active == 0) {
+		out.Webhooks = ConnectionWebhooks{Managed: true, Elsewhere: true, Problem: moveAdvice(v.ID, address)}
 	}
 	b := &out.Books
 	switch yesterday := dayOf(now, v.zone).plus(-1); {

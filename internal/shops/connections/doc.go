@@ -17,7 +17,7 @@
 //	service.go   the election, and every server's copy of the states
 //	connect.go   checks keys, and adds and removes connections
 //	holds.go     holds orders with the connections' keys
-//	webhooks.go  which webhooks weir wants, and deletes them when it leaves
+//	webhooks.go  which webhooks weir wants, when it may move them, and deletes its own when it leaves
 //	leftovers.go the job that reads orders with custom statuses, and those that were skipped
 //	skipped.go   the orders that a provider fails to send
 //	poller.go    the jobs of one connection: changes and webhooks

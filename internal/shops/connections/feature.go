@@ -44,6 +44,7 @@ func NewFeature(c *core.Server, events *ingest.Ingest, holds *push.Service, prov
 		Holds: holds, ReleaseMethods: cfg.Verdicts.WooCommerce.ReleaseMethods,
 		Stream: Stream{Await: awaitStream, EachOrder: c.Tables.Orders.Each}})
 	routes.Connections, routes.Holds, routes.Statuses = service, service, c.Settings
+	routes.Moves = service
 	c.SettingsRoutes.Connected, f.Problems = routes.Connected, service.Problems
 	f.Tasks = []route.Task{{Name: "connections", Run: service.Run}}
 	if holds != nil {

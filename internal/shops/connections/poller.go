@@ -59,6 +59,7 @@ type poller struct {
 	send       func(ctx context.Context, bodies [][]byte, importedAt time.Time) error
 	save       func(key string, state any) error
 	keepSecret func(ctx context.Context, secret string) error
+	onWebhooks func(ctx context.Context, got Subscribed) // may be nil
 
 	sendHistory  func(ctx context.Context, bodies [][]byte, r ingest.Reading) (hasLeftOut bool, err error)
 	needs        func() []string // see Service.needs
@@ -204,7 +205,13 @@ func (p *poller) checkWebhooks(ctx context.Context) (time.Duration, error) {
 	}
 	w := &p.position.Webhooks
 	if w.Problem = ""; err == nil || got.Active+got.Disabled > 0 {
-		w.Active, w.Disabled = got.Active, got.Disabled
+		w.Active, w.Disabled, w.Checked = got.Active, got.Disabled, new(time.Now().UTC())
+	}
+	if p.want.URL != "" && !p.want.MayChange { // they are elsewhere, which a provider may not tell from disabled
+		w.Disabled = 0
+	}
+	if p.onWebhooks != nil {
+		p.onWebhooks(ctx, got)
 	}
 	if err != nil && p.want.MayChange { // otherwise the key needn't be able to read them
 		w.Problem = err.Error()

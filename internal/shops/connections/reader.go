@@ -132,6 +132,13 @@ func (o Options) Remark(r Remark) {
 	}
 }
 
+// LogWebhook logs a change that a reader has made to a webhook at the provider, such as "created".
+func (o Options) LogWebhook(change, address string, details ...any) {
+	if o.Log != nil {
+		o.Log.Info("webhook "+change, append([]any{"address", address}, details...)...)
+	}
+}
+
 // Counter is a Reader of a store that counts its own orders. Both sides of the books come from the same lists, so only
 // such a count shows what those lack.
 type Counter interface {

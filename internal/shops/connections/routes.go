@@ -18,6 +18,7 @@ type Routes struct {
 	*settings.Routes
 	Connections Connections // nil without stored settings
 	Holds       Holder      // may be nil
+	Moves       Mover       // may be nil
 	Statuses    StatusBook  // may be nil
 	Tokens      *tokens.Routes
 }
@@ -115,6 +116,15 @@ func (s *Routes) registerConnections(r route.Router) {
 		func(ctx context.Context, in *connectionInput) (*connectionsOutput, error) {
 			return s.changeConnections(ctx, in.Request(), in.Author, in.ID, func(by string) error {
 				return s.Connections.Compare(ctx, by, in.ID)
+			})
+		})
+	route.Add(r, access.Admin, op("move-webhooks", "POST", "/{id}/move", "Move weir's webhooks to this address"),
+		func(ctx context.Context, in *connectionInput) (*connectionsOutput, error) {
+			if s.Moves == nil {
+				return nil, settings.Unavailable()
+			}
+			return s.changeConnections(ctx, in.Request(), in.Author, in.ID, func(by string) error {
+				return s.Moves.MoveWebhooks(ctx, by, in.ID)
 			})
 		})
 	s.registerHolds(r)

@@ -164,7 +164,6 @@ func (s *Service) lead(ctx context.Context, term election.Term[*states]) error {
 
 // poll runs one connection's poller. It returns an error only if a position can't be stored.
 func (s *Service) poll(ctx context.Context, c settings.Connection, all *states, save func(string, any) error) error {
-	s.noteWebhookURL(ctx, c)
 	of := s.provider(c.Provider)
 	p := &poller{Connection: c, of: of, stream: s.Stream, save: save, store: s.Settings.StoreOf(c),
 		log: s.Logger.With("connection", c.ID), retention: s.Retention, want: s.subscription(c),
@@ -178,6 +177,7 @@ func (s *Service) poll(ctx context.Context, c settings.Connection, all *states, 
 		needs:        func() []string { return s.needs(c) },
 		awaitsStores: func() bool { return s.isLoadingStore(all) },
 		otherSide:    func() otherSide { return s.otherSide(c, all) },
+		onWebhooks:   func(ctx context.Context, got Subscribed) { s.placeWebhooks(ctx, c, got) },
 		keepSecret: func(ctx context.Context, secret string) error {
 			return s.Settings.ChangeConnection(ctx, "weir", c.ID, func(c *settings.Connection) { c.WebhookSecret = secret })
 		}}
@@ -225,6 +225,7 @@ func (s *Service) views() (all []view) {
 			v.Problem = "Kafka doesn't let weir store its position; grant the ACLs from `weir topics acls`"
 		}
 		v.position, v.report = s.states.of(c.ID)
+		v.ownURL = s.ownURL(c)
 		v.zone = zoneOf(cmp.Or(v.position.Account.TimeZone, c.Account.TimeZone), s.Settings.Shop().Location())
 		v.awaitsStores = provider.ByName(c.Provider).Pays && v.position.HistoryCursor == "" && s.isLoadingStore(s.states)
 		all = append(all, v)

@@ -29,6 +29,11 @@ type Holder interface {
 	CheckHolds(ctx context.Context, id string) error
 }
 
+// Mover moves a connection's webhooks to this weir's address.
+type Mover interface {
+	MoveWebhooks(ctx context.Context, author, id string) error
+}
+
 type toDoKey struct{}
 
 // NoteToDo adds a sentence to the ToDo of the response to a change of the connections.
@@ -113,6 +118,9 @@ type ConnectionWebhooks struct {
 	Active   int    `json:"active"`
 	Disabled int    `json:"disabled"`
 	Problem  string `json:"problem"`
+
+	Checked   *time.Time `json:"checked,omitempty" doc:"when weir counted them"`
+	Elsewhere bool       `json:"elsewhere,omitempty" doc:"they stay at another address of weir until they are moved"`
 }
 
 // ConnectionBooks is the latest comparison with the provider's own figures.

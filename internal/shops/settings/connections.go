@@ -39,6 +39,8 @@ type Connection struct {
 	ManagesWebhooks bool      `json:"manages_webhooks,omitempty"`
 	Asked           time.Time `json:"asked,omitzero"` // when somebody last asked for a comparison
 
+	// WebhookURL is the address of weir that the owner has last chosen for webhooks. Earlier versions didn't store it.
+	WebhookURL string `json:"webhook_url,omitempty"`
 	// WebhookURLs has the latest addresses of weir for which it may have created webhooks.
 	WebhookURLs []string  `json:"webhook_urls,omitempty"`
 	HoldsSince  time.Time `json:"holds_since,omitzero"` // when the owner turned holds on; zero while they are off
@@ -68,8 +70,9 @@ func (c *Connection) SwitchHolds(on bool) {
 	}
 }
 
-// NoteWebhookURL remembers an address for which weir may create webhooks. It ignores "".
+// NoteWebhookURL makes an address the one for which weir may create webhooks. It ignores "".
 func (c *Connection) NoteWebhookURL(address string) {
+	c.WebhookURL = cmp.Or(address, c.WebhookURL)
 	if all := c.WebhookURLs; address != "" && !slices.Contains(all, address) {
 		c.WebhookURLs = append(slices.Clone(all[max(0, len(all)+1-maxWebhookURLs):]), address)
 	}
@@ -270,7 +273,8 @@ func (s *Service) PutConnection(ctx context.Context, author string, c Connection
 			c.WebhookSecret = old.WebhookSecret
 		}
 		before := e.connections[c.ID]
-		c.HoldsSince, c.Releases, c.WebhookURLs = before.HoldsSince, before.Releases, before.WebhookURLs
+		c.HoldsSince, c.Releases = before.HoldsSince, before.Releases
+		c.WebhookURL, c.WebhookURLs = before.WebhookURL, before.WebhookURLs
 		if c.NoteWebhookURL(how.WebhookURL); how.Holds != nil {
 			c.SwitchHolds(*how.Holds)
 		}

@@ -28,10 +28,11 @@ function historyText({ provider, history: { loaded, total, done }, locked }: api
   return total >= loaded && total ? `${number(loaded)} of ${plural(total, noun)}` : plural(loaded, noun) + ' so far'
 }
 
-function webhooksText({ managed, active, disabled }: api.ConnectionWebhooks) {
+function webhooksText({ managed, active, disabled, checked, elsewhere }: api.ConnectionWebhooks) {
+  if (elsewhere) return 'At another address.'
   const counts = [active && `${active} active`, disabled && `${disabled} disabled`].filter(Boolean).join(', ')
   if (!counts) return managed ? 'Not created yet' : 'None found. weir doesn’t need them.'
-  return counts + (managed ? ', managed by weir' : '')
+  return counts + (managed ? ', managed by weir' : '') + (checked ? ` (checked ${ago(checked, Date.now())} ago)` : '')
 }
 
 function holdsText({ locked, since }: api.ConnectionHolds) {
@@ -87,6 +88,11 @@ export function Connection({ of: c, list, settings, onChanged, onChange }: Props
           <dt>Webhooks</dt>
           <dd>
             {webhooksText(c.webhooks)} <span class="warn sm">{sentenceOf(c.webhooks.problem)}</span>
+            {mayChange && c.webhooks.elsewhere && (
+              <button class="btn s" disabled={action.isBusy} onClick={() => action.run(() => send('POST', '/move'))}>
+                Move webhooks here
+              </button>
+            )}
           </dd>
           {holds && <dt>Holds</dt>}
           {holds && (
@@ -158,7 +164,7 @@ function DisconnectDialog(props: { of: api.ProviderConnection; onConfirm: () => 
     <Dialog title={`Disconnect ${nameOf(c)}?`} onClose={onClose}>
       <form class="col form" onSubmit={disconnect}>
         <p>weir stops reading it. Its orders stay, and if you connect it again, weir goes on where it stopped.</p>
-        {c.webhooks.managed && <p>weir deletes the webhooks that it created in {titleOf(c.provider)}.</p>}
+        {c.webhooks.managed && <p>weir deletes the webhooks that it created for this address.</p>}
         {c.holds?.since && <p>Orders that weir holds stay on hold, for your staff to decide.</p>}
         <Problem text={action.problem} />
         <div class="row">

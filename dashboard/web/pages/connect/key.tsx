@@ -102,6 +102,7 @@ function Confirm(props: Props & { login: api.ConnectionLogin; found: api.Connect
   const mayHaveMoved = !same && isStore(provider) ? (old ? [old] : siblings) : []
   const [movedFrom, setMovedFrom] = useState('')
   const holds = list.connections.find(c => c.id === (movedFrom || found.id))?.holds
+  const webhooks = (same ?? old)?.webhooks
   const offersHolds = isStore(provider) && !holds?.locked
   const action = useAction()
   const connect = action.submit(async (field, form) => {
@@ -156,7 +157,7 @@ function Confirm(props: Props & { login: api.ConnectionLogin; found: api.Connect
       )}
       {list.public_url ? (
         <label class="radio connect-agree">
-          <input type="checkbox" name="webhooks" defaultChecked={(same ?? old)?.webhooks.managed} />
+          <input type="checkbox" name="webhooks" defaultChecked={webhooks?.managed && !webhooks.elsewhere} />
           <span>
             Let weir create webhooks, and enable them again if they get disabled
             <span class="muted sm">They go to {list.public_url}, and bring each order within seconds.</span>

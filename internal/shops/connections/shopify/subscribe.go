@@ -119,8 +119,11 @@ func (r *reader) subscribe(ctx context.Context, topic, url string) error {
 	}
 	err := r.query(ctx, subscribeMutation, object{"topic": topic, "uri": url}, &data)
 	switch created := data.WebhookSubscriptionCreate; {
-	case err != nil || created.WebhookSubscription != nil:
+	case err != nil:
 		return err
+	case created.WebhookSubscription != nil:
+		r.options.LogWebhook("created", url, "topic", topic)
+		return nil
 	case len(created.UserErrors) == 0:
 		return errIncomplete
 	case strings.Contains(created.UserErrors[0].Message, "already been taken"):
@@ -139,8 +142,11 @@ func (r *reader) unsubscribe(ctx context.Context, s subscription) error {
 	}
 	err := r.query(ctx, unsubscribeMutation, object{"id": s.ID}, &data)
 	switch deleted := data.WebhookSubscriptionDelete; {
-	case err != nil || deleted.DeletedWebhookSubscriptionID != "":
+	case err != nil:
 		return err
+	case deleted.DeletedWebhookSubscriptionID != "":
+		r.options.LogWebhook("deleted", s.URI, "topic", s.Topic)
+		return nil
 	case len(deleted.UserErrors) == 0:
 		return errIncomplete
 	default:

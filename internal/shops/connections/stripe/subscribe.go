@@ -37,16 +37,16 @@ func (e *endpoint) hasSecret(secret string) bool {
 
 // Unsubscribe implements connections.Reader. An endpoint with another mark at another address may be another weir's.
 func (r *reader) Unsubscribe(ctx context.Context, had connections.Subscription) (others int, err error) {
-	var own []string
+	var own []endpoint
 	err = each(ctx, r, endpointsPath, nil, func(e endpoint) {
 		if e.hasSecret(had.Secret) || e.Metadata[markKey] != "" && slices.Contains(had.Made, e.URL) {
-			own = append(own, e.ID)
+			own = append(own, e)
 		} else if strings.HasSuffix(e.URL, had.Path) {
 			others++
 		}
 	})
-	for _, id := range own {
-		err = cmp.Or(err, r.change(ctx, http.MethodDelete, id, nil, new(endpoint)))
+	for _, e := range own {
+		err = cmp.Or(err, r.remove(ctx, e))
 	}
 	return others, withoutPermission(err)
 }
@@ -71,7 +71,7 @@ func (r *reader) Subscribe(ctx context.Context, want connections.Subscription) (
 			hasOwn, err = true, r.repair(ctx, e, want.URL)
 			got.Active++
 		case mayChange && isLost:
-			err = r.change(ctx, http.MethodDelete, e.ID, nil, new(endpoint))
+			err = r.remove(ctx, e)
 		case e.URL != want.URL && (want.URL != "" || !strings.HasSuffix(e.URL, want.Path)):
 		case e.Status == "enabled":
 			got.Active++
@@ -100,6 +100,7 @@ func (r *reader) create(ctx context.Context, address string) (string, error) {
 		"api_version": {apiVersion}, "description": {"weir"}, mark: {"unknown"}}, &e); err != nil {
 		return "", err
 	}
+	r.options.LogWebhook("created", address, "id", e.ID)
 	return e.Secret, r.change(ctx, http.MethodPost, e.ID, url.Values{mark: {markOf(e.Secret)}}, new(endpoint))
 }
 
@@ -108,8 +109,22 @@ func (r *reader) repair(ctx context.Context, e endpoint, address string) error {
 	if e.Status == "enabled" && e.URL == address && !slices.ContainsFunc(polledTypes, isMissing) {
 		return nil
 	}
-	return r.change(ctx, http.MethodPost, e.ID,
+	err := r.change(ctx, http.MethodPost, e.ID,
 		url.Values{"url": {address}, "enabled_events[]": polledTypes, "disabled": {"false"}}, new(endpoint))
+	if err == nil && e.URL != address {
+		r.options.LogWebhook("moved", address, "id", e.ID, "from", e.URL)
+	} else if err == nil {
+		r.options.LogWebhook("changed", address, "id", e.ID, "enabled", e.Status != "enabled")
+	}
+	return err
+}
+
+func (r *reader) remove(ctx context.Context, e endpoint) error {
+	err := r.change(ctx, http.MethodDelete, e.ID, nil, new(endpoint))
+	if err == nil {
+		r.options.LogWebhook("deleted", e.URL, "id", e.ID)
+	}
+	return err
 }
 
 // change sends a form to the endpoint with the given id, or to their list.

@@ -95,7 +95,10 @@ func (i *item) isOwn(s connections.Subscription) bool {
 func (r *reader) remove(ctx context.Context, hooks ...item) (err error) {
 	for _, h := range hooks {
 		path := webhooksPath + "/" + string(h.ID)
-		err = cmp.Or(err, r.send(ctx, http.MethodDelete, path, url.Values{"force": {"true"}}, map[string]string{}))
+		failure := r.send(ctx, http.MethodDelete, path, url.Values{"force": {"true"}}, map[string]string{})
+		if err = cmp.Or(err, failure); failure == nil {
+			r.options.LogWebhook("deleted", h.goesTo(), "topic", h.Topic)
+		}
 	}
 	return err
 }
@@ -127,7 +130,10 @@ func (r *reader) repair(
 		if has[h.Topic] && h.Name == webhookName && want.URL != "" { // created after a list that was wrongly empty
 			status, err = "", r.remove(ctx, *h)
 		} else if len(change) > 0 {
-			err = r.send(ctx, http.MethodPut, path, nil, change)
+			if err = r.send(ctx, http.MethodPut, path, nil, change); err == nil {
+				r.options.LogWebhook("changed", h.goesTo(), "topic", h.Topic, "enabled", status != h.Status,
+					"new_secret", isNew)
+			}
 		}
 		if err != nil {
 			return hooks, err
@@ -142,6 +148,7 @@ func (r *reader) repair(
 			"topic": string(topic), "delivery_url": want.URL, "secret": secret, "status": "active"}); err != nil {
 			return hooks, err
 		}
+		r.options.LogWebhook("created", want.URL, "topic", topic)
 		hooks, *used = append(hooks, item{Status: "active"}), secret
 	}
 	return hooks, nil
