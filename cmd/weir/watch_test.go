@@ -40,7 +40,8 @@ func (r *running) watchesFigures(token string) {
 	send("order.created", `"channel":"till","customer_id":"c-eve","total":"250.50"`)
 	send("payment.captured", `"payment_id":"till","amount":"250.50"`)
 	agree("25050", "250.5")
-	r.awaitAnswer(token, "/v1/incidents?monitor=till", `250.50 EUR in the past 1h. The limit is 100.00 EUR.`)
+	r.awaitAnswer(token, "/v1/incidents?monitor=till",
+		`250.50 EUR in the 1h before \d{4}-\d\d-\d\d \d\d:\d\d \S+\. The limit is 100.00 EUR.`)
 	var list incidents.IncidentList
 	r.decode(token, "/v1/incidents?monitor=till", &list)
 	r.awaitAnswer(token, "/v1/orders?"+list.Incidents[0].Orders, `"id":"till".*"total":1,`)

@@ -25,10 +25,10 @@ type moment struct {
 
 // momentOf returns the moment to check. It returns false if the table may lack events, because partitions are missing,
 // records are queued or Kafka is unreachable: weir being behind must not look like the shop being silent. Nor must an
-// import that is half undone.
+// import that is half undone, or one whose end the watermark has yet to reach.
 func momentOf(p query.Progress, now time.Time) (moment, bool) {
 	if p.Watermark == 0 || p.Expected == 0 || p.Meta().Partial || now.Sub(p.CaughtUpAt) > maxDelay ||
-		now.Sub(p.UndoneAt).Abs() < undoSettles {
+		now.Sub(p.UndoneAt).Abs() < undoSettles || p.TrailsImport(now) {
 		return moment{}, false
 	}
 	at, queued := p.Watermark.Time().UTC(), p.LagRecords+p.Waiting > 0

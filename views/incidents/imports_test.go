@@ -64,6 +64,17 @@ func TestAMonitorOnlyMeasuresTheLiveFeed(t *testing.T) {
 	}
 }
 
+func TestChecksWaitUntilTheWatermarkReachesTheEndOfAnImport(t *testing.T) {
+	end := noon.AddDate(0, -1, 0)
+	for behind, want := range map[time.Duration]bool{150 * 24 * time.Hour: false, 59 * time.Minute: true} {
+		p := query.Progress{Watermark: event.UnixMilli(end.Add(-behind).UnixMilli()), Present: 1, Expected: 1,
+			CaughtUpAt: noon, Imports: &table.Imports{ImportedToMs: end.UnixMilli()}}
+		if _, isReady := momentOf(p, noon); isReady != want {
+			t.Errorf("%v before the import's end: ready is %v", behind, isReady)
+		}
+	}
+}
+
 func TestChecksPauseForAnUndo(t *testing.T) {
 	for ago, want := range map[time.Duration]bool{0: false, time.Minute: false, 2 * time.Minute: true} {
 		p := query.Progress{Watermark: event.UnixMilli(noon.UnixMilli()), Present: 1, Expected: 1, CaughtUpAt: noon,

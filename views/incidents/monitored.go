@@ -28,9 +28,13 @@ type Monitor struct {
 type Reading struct {
 	Known        bool // if not, as while learning, the monitor stays as it is
 	Firing       bool
-	Since        time.Time // when the condition began to hold
+	Since        time.Time // start of the measured period
 	Value, Limit float64   // Limit is the normal value if the monitor has no fixed limit
 	Summary      string    // both, in a sentence
+	// Began is the first bad minute, if the monitor has just begun to fire and that is known.
+	Began time.Time
+	// Recovery states the newest figure, if that is good again and the monitor only fires because of an earlier one.
+	Recovery string
 	// Orders has parameters that replace those of the incident's link to its orders. An empty value removes one.
 	Orders string
 	// Problem says why the evaluation failed, and what to do about it. Every role may see it.
@@ -40,6 +44,9 @@ type Reading struct {
 // brokenAfter is how long a monitor must fail at every check before its problem is shown. That outlasts a restart, and
 // one query that runs into its timeout.
 const brokenAfter = 2 * time.Minute
+
+// beforeRecovery introduces the figure that met the condition, in the summary of an incident that is recovering.
+const beforeRecovery = " Earlier: "
 
 // evaluateMonitors opens, updates and resolves the monitors' incidents. A silent shop is one incident, so it opens no
 // others. Deleting a monitor resolves its incident. The verdict gets the problems of monitors that keep failing.
@@ -74,6 +81,9 @@ func (k *checker) evaluateMonitors(c *contents, src query.Metrics, at, now time.
 		// A period that reaches back before the live feed lacks whatever the import didn't have.
 		known := err == nil && reading.Known && (old != nil || !reading.Since.Before(c.liveSince()))
 		if known && reading.Firing {
+			if reading.Began.Before(c.liveSince()) {
+				reading.Began = time.Time{}
+			}
 			in := m.incident(&reading, old, at)
 			k.countPayments(&in, m.Where, src, at, now)
 			c.put(in, nil, now)
@@ -85,6 +95,9 @@ func (k *checker) evaluateMonitors(c *contents, src query.Metrics, at, now time.
 	k.failingSince, c.verdict.Broken = failingSince, problems
 	for _, r := range unresolved {
 		in, end := r.Incident, slices.MaxFunc([]time.Time{at, r.Incident.OpenedAt}, time.Time.Compare)
+		if _, reported, ok := strings.Cut(in.Summary, beforeRecovery); ok {
+			in.Summary = reported
+		}
 		link, _ := url.ParseQuery(in.Orders)
 		if in.EndedAt = &end; in.Orders != "" && !link.Has("to") {
 			in.Orders += "&" + url.Values{"to": {timeParam(end.Truncate(time.Minute))}}.Encode()
@@ -102,8 +115,11 @@ func (m *Monitor) incident(r *Reading, old *record, at time.Time) Incident {
 	}
 	in := Incident{ID: newID(prefix, m.ID, at.UnixMilli()), Kind: kindLimit, Severity: m.Severity, Monitor: m.ID,
 		Title: cmp.Or(m.Title, m.ID), Summary: r.Summary, Metric: m.Metric, Labels: map[string]string{},
-		Since: cmp.Or(r.Since, at).UTC(), OpenedAt: at, Actual: IncidentActual{Value: r.Value},
+		Since: cmp.Or(r.Began, r.Since, at).UTC(), OpenedAt: at, Actual: IncidentActual{Value: r.Value},
 		Normal: IncidentNormal{Value: r.Limit}, Works: []IncidentSlice{}, Also: []string{}, Errors: []IncidentError{}}
+	if r.Recovery != "" {
+		in.Summary = "Recovering: " + r.Recovery + beforeRecovery + r.Summary
+	}
 	if old != nil { // receivers filter by severity, so it must not change
 		was := &old.Incident
 		in.ID, in.Severity, in.Since, in.OpenedAt = was.ID, was.Severity, was.Since, was.OpenedAt

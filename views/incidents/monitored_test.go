@@ -49,6 +49,27 @@ func TestAMonitorOpensAndResolvesIncidents(t *testing.T) {
 	}
 }
 
+func TestAMonitorsIncidentSaysWhenItRecovers(t *testing.T) {
+	s, began := newShop(query.Shop{}), noon.Add(-2*time.Minute)
+	reading := s.watch("Few orders")
+	for i, c := range []struct {
+		reading Reading
+		want    string
+	}{
+		{Reading{Firing: true, Summary: "1 at noon.", Since: noon.Add(-time.Hour), Began: began}, "1 at noon."},
+		{Reading{Firing: true, Summary: "1 at noon.", Recovery: "9 later."}, "Recovering: 9 later. Earlier: 1 at noon."},
+		{Reading{Summary: "9 much later."}, "1 at noon."},
+	} {
+		*reading = c.reading
+		reading.Known = true
+		s.step(t, moment{noon.Add(time.Duration(i) * time.Minute), true})
+		in := s.records[newID("i-", "few", noon.UnixMilli())].Incident
+		if in.Summary != c.want || !in.Since.Equal(began) {
+			t.Errorf("step %d: got %q since %v, want %q", i, in.Summary, in.Since, c.want)
+		}
+	}
+}
+
 func TestAMonitorsFilterBecomesItsSlice(t *testing.T) {
 	s := newShop(query.Shop{})
 	*s.watch("Few orders", "category:home%2C garden", "country:FR", "country:DE") = Reading{Known: true, Firing: true}

@@ -107,6 +107,10 @@ func (t *test) runLatest() (result, error) {
 		r.Firing, err = t.hasEvents(r.Since.Add(-week).Truncate(time.Hour), r.Since)
 		r.Known = r.Firing
 	}
+	if r.Firing && !firing && err == nil {
+		r.Began = t.onset(r, step)
+	}
+	latest := r
 	if firing && !r.Firing && step < calm && t.figure != nil && t.figure.Adds() {
 		err = t.prefetch(r.Since.Add(-calm), end, step)
 	}
@@ -117,6 +121,7 @@ func (t *test) runLatest() (result, error) {
 		var earlier result
 		if earlier, err = t.run(end.Add(-back), length); earlier.Firing {
 			r = earlier // the incident keeps the figures that met the condition
+			r.Recovery = t.figureOf(latest)
 		}
 	}
 	return r, err

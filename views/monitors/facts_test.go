@@ -55,7 +55,8 @@ func TestFixedLimitsOnTheFacts(t *testing.T) {
 	stored.Send(t, recently, "payment.refunded", old, `"payment_id":"`+old+`","amount":"30.00"`)
 	stored.Send(t, recently, "payment.disputed", old, `"payment_id":"`+old+`","amount":"50.00"`)
 	for fields, want := range map[string]string{
-		"metric: net_sales, when: below, limit: 90":                     "firing: 89.99 EUR in the past 15m.",
+		"metric: net_sales, when: below, limit: 90": "firing: 89.99 EUR in the 15m before " +
+			"2026-03-11 21:00 JST.",
 		"metric: sales, when: below, limit: 89.99":                      "quiet",
 		"metric: sales, when: above, limit: 99, where: [coupon:VIP]":    "firing: 100.00 EUR",
 		"metric: sales, when: below, limit: 1, where: [coupon:NEW]":     "firing: 0.00 EUR",
@@ -123,7 +124,7 @@ func TestABacklogCountsTheOrdersThatAreOldEnough(t *testing.T) {
 	almost := stored.Sell(t, noon.Add(-48*time.Hour+10*time.Minute), "200.00", "")
 	stored.Sell(t, noon.Add(-time.Hour), "900.00", "")
 	const fields = "metric: unshipped_value, when: above, limit: 100, for: 2d"
-	const summary = "300.00 EUR for the orders placed before Mar 9 12:00 UTC. The limit is 100.00 EUR."
+	const summary = "300.00 EUR for the orders placed before 2026-03-09 12:00 UTC. The limit is 100.00 EUR."
 	m := s.monitor(fields)
 	r := s.evaluate(m, noon, false)
 	if outcome(r) != "firing: "+summary || !r.Since.Equal(noon) ||
@@ -199,7 +200,7 @@ func TestSalesHaveANormalRange(t *testing.T) {
 	const fields = "metric: total_sales, when: below_normal, for: 6h"
 	m := s.monitor(fields)
 	if before, during := s.evaluate(m, outage, false), s.evaluate(m, noon, false); outcome(before) != "quiet" ||
-		!strings.HasPrefix(outcome(during), "firing: 0.00 EUR in the past 6h. Normal is ") {
+		!strings.HasPrefix(outcome(during), "firing: 0.00 EUR in the 6h before 2026-03-11 12:00 UTC. Normal is ") {
 		t.Errorf("before the outage %+v, during it %+v", before, during)
 	}
 	if p := s.preview(fields); len(p.Fired) != 1 || p.Fired[0].To != nil {

@@ -1,6 +1,7 @@
 package monitors_test
 
 import (
+	"fmt"
 	"math/rand/v2"
 	"strings"
 	"testing"
@@ -152,22 +153,25 @@ func TestFixedLimits(t *testing.T) {
 	}
 	const rate = "metric: payment_success_rate, when: below, "
 	for fields, want := range map[string]string{
-		"metric: orders, when: below, limit: 5":                        "firing: 4 in the past 15m. The limit is 5.",
+		"metric: orders, when: below, limit: 5": "firing: 4 in the 15m before " +
+			"2026-03-11 12:00 UTC. The limit is 5.",
 		"metric: orders, when: below, limit: 4":                        "quiet",
 		"metric: orders, when: above, limit: 4":                        "quiet",
 		"metric: orders, when: below, limit: 1, where: ['country:FR']": "firing: 0 in",
 		"metric: shipments_dispatched, when: below, limit: 1":          "unknown", // the shop has never sent one
 
-		rate + "limit: 80%, where: ['country:FR']":               "firing: 70% in the past 15m. The limit is 80%.",
-		rate + "limit: 80%":                                      "firing: 65.6% in",
-		rate + "limit: 65.65%":                                   "firing: 65.63% in the past 15m. The limit is 65.65%.",
+		rate + "limit: 80%, where: ['country:FR']": "firing: 70% in the 15m before " +
+			"2026-03-11 12:00 UTC. The limit is 80%.",
+		rate + "limit: 80%": "firing: 65.6% in",
+		rate + "limit: 65.65%": "firing: 65.63% in the 15m before " +
+			"2026-03-11 12:00 UTC. The limit is 65.65%.",
 		rate + "limit: 70%, where: ['country:FR']":               "quiet",
 		rate + "limit: 80%, where: ['country:ES']":               "unknown",
 		rate + "limit: 80%, where: ['country:IT']":               "unknown",
 		rate + "limit: 80%, where: ['country:IT'], min_count: 2": "firing: 0%",
 
-		"metric: gmv, when: below, limit: 20": "firing: 19.99 EUR in the past 15m. The limit is 20.00 EUR. " +
-			"Left out for lack of an exchange rate: JPY.",
+		"metric: gmv, when: below, limit: 20": "firing: 19.99 EUR in the 15m before 2026-03-11 12:00 UTC. " +
+			"The limit is 20.00 EUR. Left out for lack of an exchange rate: JPY.",
 		"metric: gmv, when: above, limit: 19.99":                        "quiet",
 		"metric: gmv, when: above, limit: 499, where: ['currency:JPY']": "firing: 500 JPY",
 		"metric: gmv, when: below, limit: 1, where: ['country:JP']":     "unknown",
@@ -208,6 +212,14 @@ func TestAMonitorFiresUntilFifteenMinutesAfterTheLastBreach(t *testing.T) {
 		if r.Firing != (i-lastBreach < 15) || r.Firing != (r.Value > 23) {
 			t.Fatalf("minute %d: %+v, and the last breach was in minute %d", i, r, lastBreach)
 		}
+		figure := func(end int) string {
+			return fmt.Sprintf("%d in the 3m before %s.", counts[end-1]+counts[end-2]+counts[end-3],
+				start.Add(time.Duration(end)*time.Minute).Format("2006-01-02 15:04 MST"))
+		}
+		if r.Firing && (!strings.HasPrefix(r.Summary, figure(lastBreach)) ||
+			(r.Recovery == figure(i)) != (lastBreach < i)) {
+			t.Fatalf("minute %d: %+v, and the last breach was %s", i, r, figure(lastBreach))
+		}
 		if r.Firing != firing {
 			changes++
 		}
@@ -215,6 +227,28 @@ func TestAMonitorFiresUntilFifteenMinutesAfterTheLastBreach(t *testing.T) {
 	}
 	if changes < 4 {
 		t.Errorf("only %d changes, so the test shows little", changes)
+	}
+}
+
+func TestAnIncidentBeginsAtTheFirstBadMinute(t *testing.T) {
+	const rate = "metric: payment_success_rate, when: below, limit: 80%, for: "
+	s, outage := newShop(t), noon.Add(-8*time.Minute)
+	for at := noon.Add(-2 * time.Hour); at.Before(noon); at = at.Add(time.Minute) {
+		failed := int64(1)
+		if !at.Before(outage) {
+			failed = 18
+		} else if at.Equal(outage.Add(-4 * time.Minute)) { // by chance
+			failed = 5
+		}
+		s.add("payments_captured", at, 20-failed, 0, "card", "eu", "FR")
+		s.add("payments_failed", at, failed, 0, "card", "eu", "FR", "declined")
+	}
+	for _, fields := range []string{rate + "15m", rate + "5m",
+		"metric: payments_captured, when: below, limit: 200, for: 15m",
+		"metric: payments_failed, when: above, limit: 150, for: 30m"} {
+		if r := s.evaluate(s.monitor(fields), noon, false); !r.Firing || !r.Began.Equal(outage) {
+			t.Errorf("%s: got %+v, want it to begin at %v", fields, r, outage)
+		}
 	}
 }
 

@@ -61,7 +61,7 @@ func TestARecoveryLimitEndsFlapping(t *testing.T) {
 	if r := s.evaluate(m, between, false); !r.Known || r.Firing {
 		t.Errorf("between the limits, it opens an incident: %+v", r)
 	}
-	const summary = "11 in the past 1h. The limit is 10. It recovers at 20."
+	const summary = "11 in the 1h before 2026-03-11 08:00 UTC. The limit is 10. It recovers at 20."
 	if r := s.evaluate(m, between, true); !r.Firing || r.Limit != 10 || r.Summary != summary {
 		t.Errorf("between the limits, an open incident gets %+v", r)
 	}

@@ -38,6 +38,7 @@ type MonitorPreview struct {
 	Fired    []FiringPeriod `json:"fired" doc:"oldest first"`
 	Points   []TestedValue  `json:"points" doc:"one for each test, oldest first"`
 	Present  string         `json:"present,omitempty" doc:"a backlog has no past, so it gets one test: this is its result"`
+	Reason   string         `json:"reason,omitempty" doc:"why nothing was tested; present if tests is 0"`
 }
 
 // FiringPeriod is a time in which a monitor would have been firing.
@@ -140,6 +141,21 @@ func (t *test) previewStock() (*MonitorPreview, error) {
 	r.Until = r.Since
 	out.add(r, time.Minute)
 	return out, nil
+}
+
+// explain sets the reason of a preview without tests.
+func (p *MonitorPreview) explain(progress query.Progress, now time.Time) {
+	switch {
+	case p.Tests > 0:
+	case progress.TrailsImport(now):
+		p.Learning, p.Reason = false, "weir is still counting the import. Try again in a minute."
+	case p.Learning:
+		p.Reason = "There’s no normal range yet, so it can’t fire. That takes 14 days; a fixed limit works now."
+	case progress.Watermark == 0:
+		p.Reason = "No events have been counted yet. If you have just sent some, try again in a minute."
+	default:
+		p.Reason = "There isn’t enough past data to test it."
+	}
 }
 
 // add records one test. The first that passes ends a firing period.

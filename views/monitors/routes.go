@@ -165,15 +165,18 @@ func (s *Routes) previewMonitor(ctx context.Context, in *definitions.CheckInput)
 	m, _ := Decode(d.Entries[0]) // Parse has decoded it before
 	ctx, cancel := context.WithTimeout(ctx, previewWithin)
 	defer cancel()
-	at := s.Now()
-	if watermark := s.Metrics.Progress().Watermark; watermark != 0 {
-		at = watermark.Time()
+	at, progress := s.Now(), s.Metrics.Progress()
+	if progress.TrailsImport(at) {
+		at = time.UnixMilli(min(progress.Imports.ImportedToMs, at.UnixMilli()))
+	} else if progress.Watermark != 0 {
+		at = progress.Watermark.Time()
 	}
 	preview, err := Preview(ctx, m,
 		Source{Catalogue: s.Catalogue, Metrics: s.Metrics, Ranges: s.Ranges, Figures: s.Figures}, at)
 	if err != nil {
 		return nil, huma.Error503ServiceUnavailable("couldn't preview the monitor: " + err.Error() + "; try again")
 	}
+	preview.explain(progress, s.Now())
 	return &previewMonitorOutput{preview}, nil
 }
 

@@ -17,30 +17,43 @@ import (
 	"weir/views/query"
 )
 
-// summary describes a result, such as "72% in the past 15m. The limit is 80%."
-func (t *test) summary(r result) string {
-	measured := func(v float64) string {
-		// A rate has one decimal, as on the dashboard, unless it is small or would then look like the limit.
-		if t.def.Unit == "ratio" && v >= 0.1 && (r.normal != nil || math.Abs(v-r.Limit) >= 0.001) {
-			v = math.Round(v*1000) / 1000
-		}
-		return t.format(v)
+// measured formats a value of a result. A rate has one decimal, as on the dashboard, unless it is small or would then
+// look like the limit.
+func (t *test) measured(r result, v float64) string {
+	if t.def.Unit == "ratio" && v >= 0.1 && (r.normal != nil || math.Abs(v-r.Limit) >= 0.001) {
+		v = math.Round(v*1000) / 1000
 	}
-	text := fmt.Sprintf("%s in the past %s.", measured(r.Value), t.m.For)
-	until := r.Until.In(t.Catalogue.CurrentShop().Location()).Format("Jan 2 15:04 MST")
+	return t.format(v)
+}
+
+// figureOf states a result's value and period, such as "72% in the 15m before 2026-03-11 12:00 UTC." It gives the
+// period's end because the sentence is stored and mailed, and so is read when those aren't the past minutes any more.
+func (t *test) figureOf(r result) string {
+	value, span := t.measured(r, r.Value), window.FormatSpan(r.Until.Sub(r.Since))
+	until := r.Until.In(t.Catalogue.CurrentShop().Location()).Format("2006-01-02 15:04 MST")
+	if r.Until.Sub(r.Since) == t.m.Period() {
+		span = t.m.For // as the user wrote it
+	}
+	text := fmt.Sprintf("%s in the %s before %s.", value, span, until)
 	if t.isStock() {
-		text = fmt.Sprintf("%s for the orders placed before %s.", measured(r.Value), until)
+		text = fmt.Sprintf("%s for the orders placed before %s.", value, until)
 	} else if t.wait > 0 {
-		text = fmt.Sprintf("%s for the orders placed in the %s before %s.", measured(r.Value),
-			window.FormatSpan(r.Until.Sub(r.Since)), until)
-	} else if r.pending > 0 {
-		text += fmt.Sprintf(" Usually about %.0f%% of the payments have arrived by now.", 100*(1-r.pending))
+		text = fmt.Sprintf("%s for the orders placed in the %s before %s.", value, span, until)
 	}
 	if t.m.Quantile != 0 {
 		text = "The p" + decimal(t.m.Quantile*100) + " was " + text
 	}
+	return text
+}
+
+// summary describes a result and its limit.
+func (t *test) summary(r result) string {
+	text := t.figureOf(r)
+	if !t.isStock() && t.wait == 0 && r.pending > 0 {
+		text += fmt.Sprintf(" Usually about %.0f%% of the payments have arrived by then.", 100*(1-r.pending))
+	}
 	if r.normal != nil {
-		text += fmt.Sprintf(" Normal is %s to %s.", measured(r.normal.Low), measured(r.normal.High))
+		text += fmt.Sprintf(" Normal is %s to %s.", t.measured(r, r.normal.Low), t.measured(r, r.normal.High))
 	} else {
 		text += fmt.Sprintf(" The limit is %s.", t.format(r.Limit))
 		if t.recovery != t.limit {

@@ -72,24 +72,21 @@ var (
 	periodUnits = map[string]string{"s": "second", "m": "minute", "h": "hour", "d": "day", "w": "week"}
 )
 
-// spellPeriod writes out the period in a monitor's summary: "5 minutes" for 5m.
+// spellPeriod writes out the periods in a monitor's summary: "5 minutes" for 5m.
 func spellPeriod(summary string) string {
-	m := shortPeriod.FindStringSubmatch(summary)
-	if m == nil {
-		return summary
-	}
-	n, _ := strconv.Atoi(m[2])
-	return strings.Replace(summary, m[0], m[1]+spelling.Count(n, periodUnits[m[3]]), 1)
+	return shortPeriod.ReplaceAllStringFunc(summary, func(found string) string {
+		m := shortPeriod.FindStringSubmatch(found)
+		n, _ := strconv.Atoi(m[2])
+		return m[1] + spelling.Count(n, periodUnits[m[3]])
+	})
 }
 
 func incidentFields(in *incidents.Incident, o origin) []field {
 	fields := []field{severityField(in.Severity)}
 	add := func(name, value string) { fields = append(fields, field{name, value}) }
-	if in.Monitor != "" { // its Since is only the start of the measured period
+	add("Began", o.timeText(in.Since))
+	if in.Monitor != "" { // a long period takes a while to cross the limit
 		add("Reported", o.timeText(in.OpenedAt))
-		add("Measured since", o.timeText(in.Since))
-	} else {
-		add("Began", o.timeText(in.Since))
 	}
 	if in.EndedAt != nil {
 		add("Ended", o.timeText(*in.EndedAt))

@@ -186,6 +186,6 @@ export function IncidentHistory({ monitor }: { monitor?: string }) {
   )
 }
 
-/** Returns an incident's figures. Once it is over, a monitor's last reading is no longer of the past minutes. */
+/** Returns an incident's figures. Monitors of earlier versions stored theirs as of the past minutes. */
 export const summaryOf = (i: api.Incident) =>
   prose(i.ended_at ? i.summary.replace(' in the past ', ' over ') : i.summary)

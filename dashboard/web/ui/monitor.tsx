@@ -98,7 +98,7 @@ function formatOf({ unit, currency, exponent }: api.MonitorPreview) {
 }
 
 function Verdict({ tested }: { tested: api.MonitorPreview }) {
-  const { fired, tests, learning, present } = tested
+  const { fired, tests, reason, present } = tested
   if (present)
     return (
       <>
@@ -107,8 +107,7 @@ function Verdict({ tested }: { tested: api.MonitorPreview }) {
     )
   const length = Date.parse(tested.to) - Date.parse(tested.from)
   const past = length < 2 * DAY ? plural(Math.round(length / 3600e3), 'hour') : plural(Math.round(length / DAY), 'day')
-  if (learning) return <>There’s no normal range yet, so it can’t fire. That takes 14 days; a fixed limit works now.</>
-  if (!tests) return <>There isn’t enough past data to test it.</>
+  if (!tests) return <>{reason}</>
   const last = fired.at(-1)
   if (!last) return <b class="b">Wouldn’t have fired in the past {past}.</b>
   return (

@@ -61,8 +61,7 @@ export function Sales({ of: { from, to, time_zone: tz } }: { of: api.Ledger }) {
 export function Incidents({ of: { from, to } }: { of: api.Ledger }) {
   const answer = useLive('/v1/incidents?status=all&limit=1000')
   if (!answer.data) return null
-  // A monitor's `since` is only the start of the period that it measured.
-  const startOf = (i: api.Incident) => Date.parse(i.monitor ? i.opened_at : i.since)
+  const startOf = (i: api.Incident) => Date.parse(i.since)
   const endOf = (i: api.Incident) => (i.ended_at ? Date.parse(i.ended_at) : Infinity)
   const all = (answer.data.incidents as api.Incident[])
     .filter(i => !i.decision && startOf(i) < Date.parse(to) && endOf(i) > Date.parse(from))

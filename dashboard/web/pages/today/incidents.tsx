@@ -152,8 +152,7 @@ function Evidence({ incident, day }: { incident: api.Incident; day: Day }) {
   ))
   const more = works.length > MAX_NAMED ? ` and ${works.length - MAX_NAMED} more` : ''
   const named = works.slice(0, MAX_NAMED).map(w => sliceName(w.labels))
-  // A monitor's `since` is only the start of the period that it measured.
-  const began = Date.parse(incident.monitor ? incident.opened_at : since)
+  const began = Date.parse(since)
   const marked = (m: api.Mark) => (
     <span>
       ◆ <bdi>{m.text}</bdi> at {timeOn(day, Date.parse(m.time))}
