@@ -29,6 +29,10 @@ func TestPageCalculationsAndFormatting(t *testing.T) {
 			`"Lost €733.96 since Dec 28, 2026, until Jan 5, 2024 13:10 UTC. Order 2026-12-28-7 has 12 ABC."`},
 		{"a server's spans get the page's format", `say.prose('Good after 10d 13h (now 4320h0m0s), in the past 15m.')`,
 			`"Good after 10 d 13 h (now 180 d), in the past 15 min."`},
+		{"a range keeps its name only while it shows that period",
+			`['1h', 'today', 'yesterday', '7d', 'week', 'month', 'last-month', 'year', 'last-year', 'all'].filter(name =>
+				m.isAsNamed(name, m.spanOf(name, Date.parse('2026-12-31T23:50Z'))[0], Date.parse('2027-01-01T00:10Z')))`,
+			`["1h","week","all"]`},
 		{"percentages", `[0.948, null].map(v => f.percentText(v))`, `["94.8%","–"]`},
 		{"a date in an address is a day of the shop",
 			`inZone('America/Sao_Paulo', () => m.minuteOf(f.parseTime('2026-03-02')))`,

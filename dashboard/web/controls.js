@@ -4,7 +4,7 @@ import { html } from './html.js'
 import { Icon } from './icons.js'
 import { Dialog } from './parts.js'
 import { RANGES } from './model.js'
-import { choose, ordersAt, rangeName, shownSpan } from './store.js'
+import { choose, ordersAt, rangeLabel, rangeName, shownSpan } from './store.js'
 import { lastOrder } from './range.js'
 import { route } from './router.js'
 import * as f from './format.js'
@@ -23,7 +23,8 @@ export function RangePicker() {
   }
   // Once orders have stopped, "Last 90 days" aren't the last 90 days, so the chosen range shows its dates.
   const isDated = r => r.name === value && value !== 'all' && (last || lastOrder(Date.now()))
-  const options = list => list.map(r => html`<option value=${r.name}>${rangeWord(isDated(r) ? span : r)}</option>`)
+  const word = r => isDated(r) ? rangeWord(span) : r.name === value ? rangeLabel(value) : r.label
+  const options = list => list.map(r => html`<option value=${r.name}>${word(r)}</option>`)
   return html`<label class="btn pick"><${Icon} name="clock" />
       <select value=${value} onChange=${chosen} aria-label="Time range">
         ${value === 'now' && html`<option value="now">${params.get('to') ? rangeWord(span) : 'Custom range'}</option>`}

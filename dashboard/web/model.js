@@ -45,6 +45,15 @@ export function spanOf(name, watermark, { first = 0, last = 0 } = {}) {
   return [to - ms, to]
 }
 
+/**
+ * Reports whether a range that starts at `from` is the one that its name means at the time `now`. It isn't if ranges
+ * count back from an earlier day, as after a late event or an old export. Ranges of hours may trail by an hour.
+ */
+export function isAsNamed(name, from, now) {
+  const [start] = spanOf(name, now)
+  return name === 'all' || start - from <= (name !== 'today' && rangeOf(name).ms <= DAY ? HOUR : 0)
+}
+
 /** A time as the address writes it: to the minute, in UTC. */
 export const minuteOf = t => new Date(t).toISOString().slice(0, 16) + 'Z'
 

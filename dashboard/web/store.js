@@ -2,14 +2,14 @@
 // user's name.
 import { signal, computed, effect } from '@preact/signals'
 import { SIGN_IN } from './live.js'
-import { RANGES, conditions, minuteOf, rangeOf, spanOf, written } from './model.js'
+import { RANGES, conditions, isAsNamed, minuteOf, rangeOf, spanOf, written } from './model.js'
 import { facts, lastOrder, reached, rememberRange } from './range.js'
-import { parseTime, startOfDay, zoneBy } from './format.js'
+import { parseTime, period, startOfDay, zoneBy } from './format.js'
 import { go, pageOf, route, set } from './router.js'
 import { readSession, session, signedOut, wanted as wantedPage } from './session.js'
 import { paused } from './paused.js'
 import { shop } from './shop.js'
-import { NOT_LOADED, behindSince, filling, followRoute, missing, openConnection } from './follow.js'
+import { NOT_LOADED, behindSince, clock, filling, followRoute, missing, openConnection } from './follow.js'
 import { broken, noteVersion, reloadSoon } from './recover.js'
 
 /** @type {import('@preact/signals').Signal<any>} */
@@ -115,6 +115,13 @@ export function shownSpan() {
   const [from, to] = ['from', 'to'].map(name => parseTime(route.value.params.get(name)))
   const [start, end] = spanOf(from ? 'all' : rangeName(), watermarkOf(fresh.peek()), ordersAt())
   return { from: from || start, to: to || end }
+}
+
+/** Returns the label of a named range, or its dates if it shows another period than the label means now. */
+export function rangeLabel(name) {
+  clock.value // midnight passes even if no event arrives
+  const [from, to] = spanOf(name, watermarkOf(fresh.peek()), ordersAt())
+  return isAsNamed(name, from, paused.value || Date.now()) ? rangeOf(name).label : period(from, to)
 }
 
 export const retry = () => live?.retry()

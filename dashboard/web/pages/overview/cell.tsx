@@ -3,10 +3,10 @@ import type { FunctionComponent } from 'preact'
 import type * as api from 'weir/api'
 import { query } from '../../api.js'
 import { Fragment, h } from '../../html.js'
-import { rangeOf } from '../../model.js'
 import { Boundary, Panel, State } from '../../parts.js'
 import { route, to } from '../../router.js'
 import { sentence } from '../../say.js'
+import { rangeLabel } from '../../store.js'
 import { SALES, shown, titleOf } from '../../ui/figures.js'
 import { lazy } from '../../ui/lazy.js'
 import { addressWith, zoom } from '../../ui/metric/controls.js'
@@ -71,7 +71,7 @@ export const titleIn = (panel: Pin, scope: Scope) =>
 function scopeWord(panel: Pin) {
   const list = [...new URLSearchParams(panel.query)].filter(([name]) => !/source|table|time|sort/.test(name))
   return [
-    panel.range && rangeOf(panel.range).label,
+    panel.range && rangeLabel(panel.range),
     ...(panel.title ? [] : list.map(([name, value]) => (name === 'metric' ? titleOf(value) : sentence(value)))),
     ...filtersOf(panel).map(filterWord),
   ]
