@@ -40,7 +40,8 @@ export function cases(at) {
 
     page.serverAway = true // the 412 is expected
     await page.keyboard.press('Enter')
-    await shows(page, 'the refusal', text('.case-effect.failed'), /changed/)
+    await shows(page, 'the refusal', text('.case-effect.failed'),
+      /^Somebody else was first: ben marked case .* as fraud; nothing was changed/)
     assert.equal((await shop.get('/v1/cases/' + ids[1])).case.status, 'confirmed')
     await page.keyboard.press('Escape')
     await page.keyboard.press('.')

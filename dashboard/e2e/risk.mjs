@@ -109,6 +109,24 @@ export function risk(at) {
       await shows(page, 'who and why', texts('.lrow .details'), /by ana: phoned/)
     })
 
+    await t.test('the second analyst is told who was first', async () => {
+      const order = '/v1/orders/ord-alone', path = '/v1/cases/' + ring.id
+      await page.click('.order-actions :text-is("Mark as fraud")')
+      await shows(page, 'the effect', text('.case-effect'), /^Marks/)
+      const { decision } = await shop.post(order + '/decisions', { action: 'hold', author: 'ben' })
+      await shows(page, 'the order behind the dialog', STATE, 'Held; Pending')
+      await page.keyboard.press('Enter')
+      await shows(page, 'the refusal', text('.case-effect.failed'), /^Somebody else .* first: ben held it; nothing was/)
+      page.wrong = page.wrong.filter(what => !what.includes('412'))
+      await shop.post(order + '/undo', { decision, author: 'ben' })
+
+      await shop.post(path + '/decisions', { action: 'assign', assignee: 'ben', author: 'ben' })
+      await casePage.click('.case-assign:has-text("Take over")')
+      await shows(casePage, 'who has it', text('dialog p.b'), /Assigned to ben\.$/)
+      await casePage.click('dialog .pri')
+      await shows(casePage, 'the button', text('.case-assign'), /^Unassign/)
+    })
+
     await t.test('an order that the checkout blocked is blocked everywhere', async () => {
       await shop.post(`/v1/cases/${ring.id}/decisions`, { action: 'confirm', block: {}, author: 'ana' })
       const order = { order_id: 'ord-again', customer_id: 'ring0', currency: 'EUR', total: '70.00',

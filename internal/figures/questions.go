@@ -17,7 +17,7 @@ func NewOrders(c *core.Server, judge *verdict.Judge, cases *queue.Service,
 	outcomes *labels.Service) (route.Feature, *orders.Routes) {
 	routes := &orders.Routes{Server: c.Routes, OrderList: c.Tables.List, OrderRetention: c.Config.Orders.Retention,
 		Questions: c.Questions, ProductName: c.Products.Name, Verdicts: judge, Cases: cases, Labels: outcomes,
-		FindArchived: c.Tables.List.FindArchived}
+		FindArchived: c.Tables.List.FindArchived, Lists: c.Lists}
 	return routes.Feature(), routes
 }
 

@@ -157,7 +157,8 @@ func (d *Deps) unchecked() figures.Unchecked {
 
 func (d *Deps) orders(s *route.Server, figures *questions.Routes) *orders.Routes {
 	return &orders.Routes{Server: s, OrderList: d.OrderList, OrderRetention: d.OrderRetention, Questions: figures,
-		ProductName: d.nameOf, Verdicts: d.Verdicts, Cases: d.Cases, Labels: d.Labels, FindArchived: d.findArchived}
+		ProductName: d.nameOf, Verdicts: d.Verdicts, Cases: d.Cases, Labels: d.Labels, FindArchived: d.findArchived,
+		Lists: d.Lists}
 }
 
 // findArchived returns the ids that have an archived order, if the list of orders knows.

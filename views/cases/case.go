@@ -12,8 +12,10 @@ import (
 
 // Case is a group of alerts about the same people. It never changes once it is built, so readers need no lock.
 type Case struct {
-	ID       string // made from its oldest alert
-	Revision string // changes with its set of alerts and their stored statuses, but not with hits or comments
+	ID string // made from its oldest alert
+	// Revision changes with its set of alerts and their stored statuses, but not with hits or comments. If the case is
+	// assigned, a part after a dot stands for the assignee.
+	Revision string
 	Sentence string // has counts, but no ids
 	Severity string // of its most severe alert
 	Score    int64  // of its highest-scoring alert

@@ -33,10 +33,13 @@ func (j *Joiner) describe(g *group) *Case {
 }
 
 func (c *Case) addAlerts(alerts []*input) {
-	revision := xxhash.New()
+	revision, assignees := xxhash.New(), ""
 	for _, in := range alerts {
 		c.Alerts, c.Last, c.Score = append(c.Alerts, in.Alert), max(c.Last, in.Last), max(c.Score, in.Score)
 		_, _ = revision.WriteString(in.ID + in.Status) // can't fail
+		if in.Assignee != "" && !strings.HasSuffix(assignees, "\n"+in.Assignee) {
+			assignees += "\n" + in.Assignee
+		}
 		if slices.Index(search.Severities, in.Severity) > slices.Index(search.Severities, c.Severity) {
 			c.Severity = in.Severity
 		}
@@ -50,6 +53,9 @@ func (c *Case) addAlerts(alerts []*input) {
 	}
 	slices.SortStableFunc(c.Reasons, func(a, b Reason) int { return cmp.Compare(b.Alert.Score, a.Alert.Score) })
 	c.Revision = strconv.FormatUint(revision.Sum64(), 16)
+	if assignees != "" {
+		c.Revision += "." + strconv.FormatUint(xxhash.Sum64String(assignees), 16)
+	}
 }
 
 // clearFalsePositives takes the risk off the orders of alerts that were marked as not fraud, if the case has other

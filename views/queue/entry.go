@@ -3,6 +3,7 @@ package queue
 import (
 	"cmp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 	"unique"
@@ -112,6 +113,10 @@ func (e *Entry) Verdict() *Decision {
 	}
 	return nil
 }
+
+// Tag returns the revision in the case's ETag. Unlike Revision, it changes with every entry that people add to the
+// history, such as a further block or a comment.
+func (e *Entry) Tag() string { return e.Revision + "." + strconv.Itoa(len(e.Decisions)) }
 
 // decisionsOn returns the decisions on a case, newest first. A decision on several alerts is listed once.
 func decisionsOn(c *cases.Case) []Decision {

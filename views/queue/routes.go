@@ -42,6 +42,7 @@ var masks = []route.Mask{
 	route.Impersonal[CaseTotals](),
 	route.Impersonal[CaseContents](),
 	route.Impersonal[CaseDay](),
+	route.Shows[caseOutput]("ETag"),
 	route.Shows[CaseList](""),
 	route.Shows[CaseSummary]("ID Revision Sentence Severity Status Assignee Rules Typologies"),
 	route.Shows[CaseDetail]("Against"),
@@ -212,7 +213,10 @@ type caseInput struct {
 	route.Freshness
 }
 
-type caseOutput struct{ Body CaseDetail }
+type caseOutput struct {
+	ETag string `header:"ETag" doc:"send it as If-Match with a decision"`
+	Body CaseDetail
+}
 
 func (s *Routes) getCase(ctx context.Context, in *caseInput) (*caseOutput, error) {
 	e, state, err := s.FindCase(ctx, s.successorOf(ctx, in.ID))
@@ -234,7 +238,7 @@ func (s *Routes) getCase(ctx context.Context, in *caseInput) (*caseOutput, error
 	d.Orders, _ = caseOrders(e.Orders, first)
 	d.Alerts, _ = caseAlerts(e.Case, first, now)
 	auditCase(ctx, e.ID, slices.Concat(d.Members.entities(), d.Orders.entities()))
-	return &caseOutput{d}, nil
+	return &caseOutput{e.Tag(), d}, nil
 }
 
 func (s *Routes) caseReason(r *cases.Reason) CaseReason {

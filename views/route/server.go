@@ -153,6 +153,7 @@ func (s *Server) newAPI() huma.API {
 		}
 		next(ctx)
 	})
+	a.UseMiddleware(refuseIgnoredGuards(a))
 	for _, suffix := range []string{".json", ".yaml", "-3.0.json", "-3.0.yaml"} {
 		s.routes["GET "+cfg.OpenAPIPath+suffix] = declared{minRole: access.Viewer}
 	}

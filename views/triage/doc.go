@@ -9,6 +9,7 @@
 //	marks.go       the marks from which a case's orders get their labels
 //	spare.go       what a confirmation spares
 //	orders.go      decisions on a single order
+//	guard.go       refuses decisions on cases and orders that have changed since the analyst read them
 //	enforcement.go what keeps held orders from shipping
 //	undo.go        the commands and entries of an undo
 //	undoable.go    whether erasures and later decisions stand in the way of an undo

@@ -29,6 +29,8 @@ var ErrUnknownForOrder = errors.New("the order has no such decision; it may be o
 type Order struct {
 	ID  string
 	Row *table.Order
+
+	seen string // the revision that a decision is based on; empty for any
 }
 
 // CanBeStopped reports whether holding the order makes a difference.
@@ -50,7 +52,7 @@ func (s *Service) DecideOrder(ctx context.Context, d *table.Decision, o Order) (
 // PreviewOrder returns what DecideOrder would do.
 func (s *Service) PreviewOrder(_ context.Context, d *table.Decision, o Order) (Result, error) {
 	p := newPlan(d, 0, s.Lists)
-	err := p.addOrder(o, false)
+	err := p.guarded(o, func(p *plan) error { return p.addOrder(o, false) })
 	if errors.Is(err, ErrUnchanged) {
 		return Result{Summary: sentence(err.Error())}, nil
 	}
@@ -69,7 +71,7 @@ func (s *Service) writeOrder(ctx context.Context, d *table.Decision, o Order, ad
 		}
 		p := newPlan(d, 0, s.Lists)
 		p.marked, p.needsLabels = []string{o.ID}, true
-		return p, add(p)
+		return p, p.guarded(o, add)
 	})
 }
 

@@ -66,7 +66,8 @@ func TestDecisionsOnAnOrderAreUndoneInReverse(t *testing.T) {
 		w.expect(step[1])
 	}
 	w.expectMarks("")
-	_, err := w.DecideOrder(t.Context(), w.request("hold").Decision, Order{"o-2", &table.Order{DispatchedAtMs: 1}})
+	_, err := w.DecideOrder(t.Context(), w.request("hold").Decision,
+		Order{ID: "o-2", Row: &table.Order{DispatchedAtMs: 1}})
 	w.expectError(err, ErrUnchanged)
 }
 
@@ -157,7 +158,7 @@ func TestFraudOnAnOrderThatHasEndedHoldsNothing(t *testing.T) {
 		"cancelled": {CancelledAtMs: 1}, "voided": {Entries: []*table.Entry{{Type: uint32(event.PaymentVoided)}}},
 		"half": {CapturedMinor: 100, RefundedMinor: 50}} {
 		w, want := newWorld(t), name == "half"
-		got, err := w.DecideOrder(t.Context(), w.request("fraud").Decision, Order{name, row})
+		got, err := w.DecideOrder(t.Context(), w.request("fraud").Decision, Order{ID: name, Row: row})
 		if err != nil || strings.Contains(got.Summary, "held it") != want || (got.Held == 1) != want {
 			t.Errorf("%s: got %+v, %v", name, got, err)
 		}

@@ -47,6 +47,7 @@ func (s *Routes) Feature() route.Feature {
 
 var masks = []route.Mask{
 	route.Shows[decisionOutput]("ETag"),
+	route.Shows[orderDecisionsOutput]("ETag"),
 	route.Shows[Decided]("Decision"),
 	route.Impersonal[CasesDecided](),
 	route.Impersonal[OrderDecided](),

@@ -35,14 +35,16 @@ import (
 )
 
 type caseDecisionInput struct {
-	ID   string `path:"id" maxLength:"64" doc:"current or former id of the case"`
-	Key  string `header:"Idempotency-Key" maxLength:"128" doc:"a unique string; retries with it decide only once"`
-	Body CaseDecision
+	ID      string `path:"id" maxLength:"64" doc:"current or former id of the case"`
+	Key     string `header:"Idempotency-Key" maxLength:"128" doc:"a unique string; retries with it decide only once"`
+	IfMatch string `header:"If-Match" doc:"the case's ETag; 412 if the case has changed since"`
+	Body    CaseDecision
 }
 
 type casesDecisionInput struct {
-	Key  string `header:"Idempotency-Key" maxLength:"128" doc:"a unique string; retries with it decide only once"`
-	Body CasesDecision
+	Key     string `header:"Idempotency-Key" maxLength:"128" doc:"a unique string; retries with it decide only once"`
+	IfMatch string `header:"If-Match" doc:"the revision from a dry run, or the ETag of the only case"`
+	Body    CasesDecision
 }
 
 type casesUndoInput struct{ Body CasesUndo }
@@ -72,7 +74,7 @@ func (s *Routes) registerCaseDecisions(r route.Router) {
 }
 
 func (s *Routes) decideCase(ctx context.Context, in *caseDecisionInput) (*casesDecidedOutput, error) {
-	return s.decideSelection(ctx, in.Key, &CasesDecision{CaseAction: in.Body.CaseAction,
+	return s.decideSelection(ctx, in.Key, in.IfMatch, &CasesDecision{CaseAction: in.Body.CaseAction,
 		Cases: []CaseTarget{{ID: in.ID, Revision: in.Body.Revision}}})
 }
 
@@ -85,10 +87,11 @@ func (s *Routes) decideCases(ctx context.Context, in *casesDecisionInput) (*case
 	case b.Filter != nil && b.Expected == nil && b.Revision == "" && !b.DryRun:
 		return nil, route.WrongField("body.expected", "missing; pass the number of cases that you expect to match", nil)
 	}
-	return s.decideSelection(ctx, in.Key, &in.Body)
+	return s.decideSelection(ctx, in.Key, in.IfMatch, &in.Body)
 }
 
-func (s *Routes) decideSelection(ctx context.Context, key string, b *CasesDecision) (*casesDecidedOutput, error) {
+func (s *Routes) decideSelection(ctx context.Context, key, ifMatch string, b *CasesDecision) (
+	*casesDecidedOutput, error) {
 	if b.DryRun {
 		b.Author = cmp.Or(b.Author, "dry run")
 		if b.Filter == nil { // a filter is a search
@@ -107,6 +110,9 @@ func (s *Routes) decideSelection(ctx context.Context, key string, b *CasesDecisi
 	request := Request{Decision: d, BlockFor: blockFor, IsFiltered: b.Filter != nil}
 	request.Cases = func(ctx context.Context) (all []Case, err error) {
 		if selected, err = s.selectCases(ctx, b); err != nil {
+			return nil, err
+		}
+		if err := checkTag(route.RevisionOf(ifMatch), selected); err != nil {
 			return nil, err
 		}
 		for _, c := range selected {
@@ -276,9 +282,8 @@ func (s *Routes) selectCases(ctx context.Context, b *CasesDecision) (selected []
 		if err != nil {
 			return nil, err
 		}
-		if t.Revision != "" && t.Revision != c.Revision {
-			return nil, huma.Error412PreconditionFailed(fmt.Sprintf("case %s has new evidence, or somebody else "+
-				"has decided it; nothing was changed. Review it again", t.ID))
+		if !isCurrent(t.Revision, c.Revision, b.Action) {
+			return nil, staleCase(c, t.Revision)
 		}
 		selected = append(selected, c)
 	}
@@ -288,7 +293,7 @@ func (s *Routes) selectCases(ctx context.Context, b *CasesDecision) (selected []
 		return nil, huma.Error412PreconditionFailed(fmt.Sprintf("the number of matching cases is now %d, not %d; "+
 			"nothing was changed. Review them again", len(selected), *b.Expected))
 	}
-	if b.Revision != "" && b.Revision != revisionOfAll(selected) {
+	if !isCurrent(b.Revision, revisionOfAll(selected), b.Action) {
 		return nil, huma.Error412PreconditionFailed("the cases have changed since the dry run; nothing was changed. " +
 			"Review them again")
 	}
@@ -318,11 +323,16 @@ func revisionOfAll(sorted []*queue.Entry) string {
 	case 1:
 		return sorted[0].Revision
 	}
-	var all []byte
+	var matches, assigned []byte
 	for _, c := range sorted {
-		all = fmt.Appendln(all, c.ID, c.Revision)
+		if matches = fmt.Appendln(matches, c.ID, matchesOf(c.Revision)); c.Assignee != "" {
+			assigned = fmt.Appendln(assigned, c.ID, c.Revision)
+		}
 	}
-	return shortHash(all)
+	if assigned == nil {
+		return shortHash(matches)
+	}
+	return shortHash(matches) + "." + shortHash(assigned)
 }
 
 // decided builds the response to a change. It waits briefly for the cases, so that the client's next request shows it.
@@ -343,6 +353,8 @@ func (s *Routes) triageProblem(err error) error {
 	switch {
 	case errors.As(err, &problem):
 		return err
+	case errors.As(err, new(staleError)):
+		return huma.Error412PreconditionFailed(err.Error())
 	case errors.Is(err, ErrUnknown), errors.Is(err, ErrUnknownForOrder):
 		return huma.Error404NotFound(err.Error())
 	case errors.Is(err, ErrUnchanged), errors.Is(err, ErrErased), errors.Is(err, ErrTooLarge),

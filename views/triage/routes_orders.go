@@ -15,14 +15,16 @@ import (
 )
 
 type orderDecisionInput struct {
-	ID   string `path:"id" maxLength:"512" doc:"the order's id" example:"o-1001"`
-	Key  string `header:"Idempotency-Key" maxLength:"128" doc:"a unique string; retries with it decide only once"`
-	Body OrderDecision
+	ID      string `path:"id" maxLength:"512" doc:"the order's id" example:"o-1001"`
+	Key     string `header:"Idempotency-Key" maxLength:"128" doc:"a unique string; retries with it decide only once"`
+	IfMatch string `header:"If-Match" json:"-" doc:"the order's ETag; 412 if the order has changed since"`
+	Body    OrderDecision
 }
 
 type orderUndoInput struct {
-	ID   string `path:"id" maxLength:"512" doc:"the order's id" example:"o-1001"`
-	Body OrderUndo
+	ID      string `path:"id" maxLength:"512" doc:"the order's id" example:"o-1001"`
+	IfMatch string `header:"If-Match" json:"-" doc:"the order's ETag; 412 if the order has changed since"`
+	Body    OrderUndo
 }
 
 type orderDecisionsInput struct {
@@ -34,15 +36,18 @@ type orderDecidedOutput struct {
 	Body   OrderDecided
 }
 
-type orderDecisionsOutput struct{ Body OrderDecisions }
+type orderDecisionsOutput struct {
+	ETag string `header:"ETag" doc:"send it as If-Match with a decision"`
+	Body OrderDecisions
+}
 
 func (s *Routes) registerOrderDecisions(r route.Router) {
 	const stored = "Status 202 means that the change is stored, but not yet processed."
 	route.Add(r, access.Analyst, route.Op{ID: "decide-order", Path: "POST /v1/orders/{id}/decisions", Tag: "orders",
-		Summary: "Hold an order, release it, or mark it as fraud", Errors: []int{404, 409, 503}, Description: stored},
-		s.decideOrder)
+		Summary: "Hold an order, release it, or mark it as fraud", Errors: []int{404, 409, 412, 503},
+		Description: stored}, s.decideOrder)
 	route.Add(r, access.Analyst, route.Op{ID: "undo-order-decision", Path: "POST /v1/orders/{id}/undo", Tag: "orders",
-		Summary: "Undo the latest decision on an order", Errors: []int{404, 409, 503},
+		Summary: "Undo the latest decision on an order", Errors: []int{404, 409, 412, 503},
 		Description: "It is safe to retry. " + stored}, s.undoOrderDecision)
 	route.Add(r, access.Viewer, route.Op{ID: "list-order-decisions", Path: "GET /v1/orders/{id}/decisions",
 		Tag: "orders", Audit: access.ActionView, Summary: "List analysts' decisions on an order",
@@ -59,7 +64,7 @@ func (s *Routes) decideOrder(ctx context.Context, in *orderDecisionInput) (*orde
 	if err != nil {
 		return nil, err
 	}
-	o, err := s.orderToDecide(in.ID)
+	o, err := s.orderToDecide(in.ID, in.IfMatch)
 	if err != nil {
 		return nil, err
 	}
@@ -84,7 +89,7 @@ func (s *Routes) undoOrderDecision(ctx context.Context, in *orderUndoInput) (*or
 	if err != nil {
 		return nil, err
 	}
-	o, err := s.orderToDecide(in.ID)
+	o, err := s.orderToDecide(in.ID, in.IfMatch)
 	if err != nil {
 		return nil, err
 	}
@@ -97,21 +102,21 @@ func (s *Routes) undoOrderDecision(ctx context.Context, in *orderUndoInput) (*or
 }
 
 func (s *Routes) listOrderDecisions(_ context.Context, in *orderDecisionsInput) (*orderDecisionsOutput, error) {
-	o, err := s.orderToDecide(in.ID)
+	o, err := s.orderToDecide(in.ID, "")
 	if err != nil {
 		return nil, err
 	}
-	all := []PastOrderDecision{}
+	revision, all := marks.Revision(s.Lists, o.ID, o.Row), []PastOrderDecision{}
 	for _, m := range slices.Backward(marks.Of(s.Lists, o.ID)) {
 		if m.Action != marks.Case && !m.Predates(o.Row) {
 			all = append(all, PastOrderDecision{Decision: m.Decision, Action: m.Action, At: m.At.Time(), Author: m.Author,
 				Reason: m.Reason, UndoneAt: bodies.Instant(int64(m.UndoneAt))})
 		}
 	}
-	return &orderDecisionsOutput{OrderDecisions{all}}, nil
+	return &orderDecisionsOutput{revision, OrderDecisions{all}}, nil
 }
 
-func (s *Routes) orderToDecide(id string) (Order, error) {
+func (s *Routes) orderToDecide(id, ifMatch string) (Order, error) {
 	row, _, err := s.Orders.Get(id)
 	if err != nil {
 		return Order{}, s.Problem(err)
@@ -119,7 +124,7 @@ func (s *Routes) orderToDecide(id string) (Order, error) {
 	if row == nil {
 		return Order{}, s.NotFound(fmt.Sprintf("there is no order %q", id), id, s.Orders.Progress())
 	}
-	return Order{ID: id, Row: row}, nil
+	return Order{ID: id, Row: row, seen: route.RevisionOf(ifMatch)}, nil
 }
 
 // orderDecided builds the response to a change, and completes its audit record.

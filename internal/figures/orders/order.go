@@ -12,10 +12,12 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"weir/internal/figures/questions"
+	"weir/internal/fraud/marks"
 	"weir/internal/support/bodies"
 	"weir/topology/access"
 	"weir/topology/assessment"
 	"weir/topology/event"
+	"weir/topology/lists"
 	"weir/topology/metric"
 	"weir/topology/outcome"
 	"weir/topology/table"
@@ -38,6 +40,7 @@ type Routes struct {
 	Verdicts     *verdicts.Judge // may be nil
 	Cases        *queue.Service  // may be nil
 	Labels       *labels.Service // nil: no order becomes good by age
+	Lists        *lists.Table    // has the decisions on orders; may be nil
 }
 
 // Feature returns what the feature adds to a view server.
@@ -52,7 +55,8 @@ var masks = []route.Mask{
 	route.Impersonal[Terms](),
 	route.Impersonal[Risk](),
 	route.Impersonal[Checks](),
-	route.Shows[Order]("OrderID Status RiskStatus CaseID"),
+	route.Shows[orderOutput]("ETag"),
+	route.Shows[Order]("OrderID Status RiskStatus CaseID Revision"),
 	route.Impersonal[RiskChange](),
 	route.Shows[OrderList]("Warnings"),
 	route.Shows[ListedOrder](
@@ -93,6 +97,7 @@ type Order struct {
 	RiskReasons []assessment.Reason `json:"risk_reasons,omitempty" doc:"the verdict's reasons, the deciding one first"`
 	RiskHistory []RiskChange        `json:"risk_history,omitempty" doc:"changes of the risk status, oldest first"`
 	CaseID      string              `json:"case_id,omitempty" doc:"the case that has the order"`
+	Revision    string              `json:"revision,omitempty" doc:"changes with its events and decisions; for If-Match"`
 }
 
 // RiskChange is a change of an order's risk status.
@@ -244,7 +249,10 @@ type orderInput struct {
 	route.Freshness
 }
 
-type orderOutput struct{ Body Order }
+type orderOutput struct {
+	ETag string `header:"ETag" doc:"send it as If-Match with a decision"`
+	Body Order
+}
 
 func (s *Routes) getOrder(ctx context.Context, in *orderInput) (*orderOutput, error) {
 	progress := s.Orders.Progress()
@@ -269,10 +277,11 @@ func (s *Routes) getOrder(ctx context.Context, in *orderInput) (*orderOutput, er
 	ctx, cancel := context.WithTimeout(ctx, outcomeWithin)
 	defer cancel()
 	order := s.orderOf(in.ID, partition, row, progress.Meta())
+	order.Revision = marks.Revision(s.Lists, in.ID, row) // first, so that it is never newer than the risk status
 	o, isPartial := s.Labels.OutcomeSoFar(ctx, row, s.Now())
 	order.Outcome, order.Meta.Partial = outcomeOf(o), order.Meta.Partial || isPartial
 	s.setRisk(ctx, &order, row)
-	return &orderOutput{order}, nil
+	return &orderOutput{order.Revision, order}, nil
 }
 
 func (s *Routes) orderOf(id string, partition int32, row *table.Order, meta query.Meta) Order {

@@ -6,14 +6,18 @@ package marks
 
 import (
 	"cmp"
+	"fmt"
 	"net/url"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/cespare/xxhash/v2"
+
 	"weir/topology/event"
 	"weir/topology/lists"
 	"weir/topology/outcome"
+	"weir/topology/rule"
 	"weir/topology/table"
 )
 
@@ -79,6 +83,20 @@ func Of(stored *lists.Table, orderID string) (all []Mark) {
 	}
 	slices.SortStableFunc(all, func(a, b Mark) int { return cmp.Compare(a.At, b.At) })
 	return all
+}
+
+// Revision returns the revision of an order, for its ETag. The part before the dot changes with each decision on the
+// order and each undo, and the rest with its hold and its events.
+func Revision(stored *lists.Table, orderID string, row *table.Order) string {
+	var decided []byte
+	for _, m := range Of(stored, orderID) {
+		decided = fmt.Appendln(decided, m.Action, int64(m.At), int64(m.UndoneAt))
+	}
+	state := fmt.Appendln(nil, len(row.Entries), row.LastAtMs)
+	for _, e := range stored.Of(table.OrderEntity(rule.EntityID(orderID))) {
+		state = fmt.Appendln(state, e.List, int64(e.Added), e.Removed)
+	}
+	return fmt.Sprintf("%x.%x", xxhash.Sum64(decided), xxhash.Sum64(state))
 }
 
 // Predates reports whether the mark is about an earlier order that had the same id.

@@ -77,6 +77,7 @@ export function Inbox() {
           name: selection.all ? `All ${plural(count, 'case')} that match` : plural(count, 'selected case'),
           statuses: selected.map(c => c.status),
           mine: !selection.all && selected.every(c => subjectOf(c).mine),
+          holders: [...new Set(selected.flatMap(c => subjectOf(c).holders))],
         }
   const { buttons, dialog } = useDecisions(subject, () => {
     still.decided(chosen.map(c => c.id))

@@ -72,6 +72,7 @@ export function Actions({ of, decisions }: { of: api.Order; decisions: api.PastO
           subject={'Order ' + (of.facts?.number || of.order_id)}
           resource={resource}
           decision={{ action }}
+          revision={of.revision}
           isDrastic={action === 'fraud'}
           onClose={() => setAction(null)}
         />

@@ -45,6 +45,8 @@ interface Props {
   /** The path above /decisions and /undo. */
   resource: string
   decision: object
+  /** The order as the analyst saw it. Cases have theirs in the decision. */
+  revision?: string
   isDrastic: boolean
   onDone?: () => void
   onClose: () => void
@@ -52,7 +54,8 @@ interface Props {
   children?: ComponentChildren
 }
 
-export function Confirm({ verb, subject, resource, decision, isDrastic, onDone, onClose, children }: Props) {
+export function Confirm({ verb, subject, resource, decision, revision, isDrastic, onDone, onClose, children }: Props) {
+  const [seen] = useState(revision) // the page behind the dialog goes on changing
   const [reason, setReason] = useState('')
   const [busy, setBusy] = useState(false)
   const [failure, setFailure] = useState<Failure | null>(null)
@@ -70,7 +73,7 @@ export function Confirm({ verb, subject, resource, decision, isDrastic, onDone, 
     if (busy) return
     setBusy(true)
     try {
-      if (await send(resource + '/decisions', body, { key, resource })) {
+      if (await send(resource + '/decisions', body, { key, resource, revision: seen })) {
         onDone?.()
         onClose()
       }

@@ -31,16 +31,17 @@ export function changed() {
 
 /**
  * Sends a decision, and shows its result with an undo. It throws if the server rejects it. `undone` replaces the
- * server's summary of that undo, and `resource` is the path above /undo.
+ * server's summary of that undo, and `resource` is the path above /undo. A `revision` is sent as If-Match.
  */
 export async function send(
   path: string,
   body: object,
-  { key = idempotencyKey(), undone = '', resource = '/v1/cases' } = {},
+  { key = idempotencyKey(), undone = '', resource = '/v1/cases', revision = '' } = {},
 ) {
   const author = await who()
   if (!author) return null
-  const answer = await ask(path, { method: 'POST', body: { ...body, author }, headers: { 'Idempotency-Key': key } })
+  const headers = { 'Idempotency-Key': key, ...(revision && { 'If-Match': `"${revision}"` }) }
+  const answer = await ask(path, { method: 'POST', body: { ...body, author }, headers })
   const done: api.CasesDecided = answer.body
   tell(summaryOf(answer), {
     undo: done.decision && !isComment(body) ? () => undo(resource, done.decision!, undone) : null,

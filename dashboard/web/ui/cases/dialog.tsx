@@ -2,6 +2,7 @@
 import { useMemo, useState } from 'preact/hooks'
 import { SNOOZES } from '../../decide.js'
 import { h } from '../../html.js'
+import { me } from '../../store.js'
 import { Confirm } from './confirm.js'
 import type { Action, Target } from './decide.js'
 
@@ -11,6 +12,7 @@ export const VERBS: Partial<Record<Action, string>> = {
   snooze: 'Snooze',
   close: 'Close without deciding',
   reopen: 'Reopen',
+  assign: 'Take over',
 }
 
 const KINDS = {
@@ -42,6 +44,7 @@ export function DecisionDialog({ action, target, subject, onDone, onClose }: Que
   const decision = {
     ...target,
     action,
+    ...(action === 'assign' && { assignee: me.value }),
     ...(action === 'snooze' && { until }),
     ...(action === 'confirm' && { hold: BLOCK.hold }),
     ...(blocks && { block: { kinds, for: period } }),

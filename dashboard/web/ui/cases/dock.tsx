@@ -6,7 +6,7 @@ import { undoLast, useKeys, who } from '../../notice.js'
 import { me } from '../../store.js'
 import { hasRole } from '../../session.js'
 import { type Action, type Target, decideNow, targetOf } from './decide.js'
-import { DecisionDialog, type Question } from './dialog.js'
+import { DecisionDialog, type Question, VERBS } from './dialog.js'
 import { isDecided } from './money.js'
 
 export { changes, decideCase } from './decide.js'
@@ -18,6 +18,8 @@ export interface Subject {
   statuses: string[]
   /** All of them are assigned to the user. */
   mine: boolean
+  /** The other people who have some of them. */
+  holders: string[]
 }
 
 export const subjectOf = (c: api.CaseSummary): Subject => ({
@@ -25,6 +27,7 @@ export const subjectOf = (c: api.CaseSummary): Subject => ({
   name: c.sentence,
   statuses: [c.status],
   mine: !!me.value && c.assignee === me.value,
+  holders: c.assignee && c.assignee !== me.value ? [c.assignee] : [],
 })
 
 const BUTTONS: { action: Action; word: string; key: string; fits: (status: string) => boolean; style?: string }[] = [
@@ -48,16 +51,20 @@ export function useDecisions(subject: Subject | null, onDone?: (action: Action) 
     const { target, name, mine } = subject!
     const author = await who()
     if (!author) return
+    const others = subject!.holders.filter(holder => holder !== author)
     if (action !== 'assign') setQuestion({ action, target, subject: name, onDone })
+    else if (others.length)
+      setQuestion({ action, target, subject: `${name}. Assigned to ${others.join(', ')}.`, onDone })
     else if (await decideNow(target, { action, assignee: mine ? '' : author })) onDone?.(action)
   }
 
+  const assignWord = subject?.mine ? 'Unassign' : subject?.holders.length ? VERBS.assign : ''
   const keys = offered.map(b => [b.key, (e: KeyboardEvent) => e.repeat || begin(b.action)])
   useKeys({ ...Object.fromEntries(keys), u: undoLast, z: undoLast })
   return {
     buttons: offered.map(({ action, word, key, style = '' }) => (
       <button key={action} class={`btn case-${action} ${style}`} onClick={() => begin(action)}>
-        {action === 'assign' && subject!.mine ? 'Unassign' : word}
+        {(action === 'assign' && assignWord) || word}
         <span class="kbd" aria-hidden="true">
           {key}
         </span>
