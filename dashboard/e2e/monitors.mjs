@@ -4,6 +4,9 @@ import assert from 'node:assert/strict'
 import { accessible, close, open, shows, text } from './browser.mjs'
 import { drawn } from './pages.mjs'
 
+// The shop's orders are old, so the preview names its period.
+const NEVER_FIRED = /^Wouldn’t have fired in the \d+ (hour|day)s? before .*2026/
+
 export function monitors(at) {
   test('a monitor is previewed, saved, changed, paused and removed', async () => {
     const { browser, shop } = at()
@@ -17,7 +20,7 @@ export function monitors(at) {
     await shows(page, 'the mistake', text('.monitor-preview [role=status]'), /^Limit: write a plain number/)
     page.wrong = page.wrong.filter(what => !what.includes('422')) // the refusal above
     await page.fill('[aria-label=Limit]', '900000')
-    await shows(page, 'the preview', text('.monitor-preview [role=status]'), /^Wouldn’t have fired in the past/)
+    await shows(page, 'the preview', text('.monitor-preview [role=status]'), NEVER_FIRED)
     await page.fill('[aria-label="Quiet from"]', '22:00')
     await page.fill('[aria-label="Quiet until"]', '07:00')
     await page.getByLabel('Recovers at').fill('700000')
@@ -109,7 +112,7 @@ export function monitors(at) {
     await page.fill('input[name=value]', 'vip')
     await page.click('button:has-text("Add filter")')
     await shows(page, 'the subject', text('.monitor-sentence b'), 'Net sales (coupon contains vip)')
-    await shows(page, 'the preview', verdict, /^Wouldn’t have fired in the past/)
+    await shows(page, 'the preview', verdict, NEVER_FIRED)
     assert.deepEqual(await accessible(page, 'Monitor this with a filter'), [], 'axe')
     await page.click('button:has-text("Turn on")')
     await shows(page, 'the notice', text('.toast > span'), /^The monitor is on/)

@@ -104,7 +104,7 @@ export function value(text) {
 const CURRENCIES = new Set(Intl.supportedValuesOf('currency'))
 const AMOUNT = /(?<![\w.,-])(-?\d+(?:\.\d+)?) ([A-Z]{3})\b/g
 const DATE = /(?<![\w/=-])(\d{4}-\d\d-\d\d)(?:[ T](\d\d:\d\d)(?: UTC|[:.\d]*Z))?(?![\w-])/g
-const SPAN = /(?<=\b(?:after|past|now) )\d+[dhms](?: ?\d+[hms])*\b/g
+const SPAN = /(?<=\b(?:after|past|now|in the) )\d+[dhms](?: ?\d+[hms])*\b/g
 
 /**
  * Puts the amounts, spans and dates of a server's sentence into the page's formats. The server writes "733.96 EUR" and

@@ -106,17 +106,20 @@ function Verdict({ tested }: { tested: api.MonitorPreview }) {
       </>
     )
   const length = Date.parse(tested.to) - Date.parse(tested.from)
-  const past = length < 2 * DAY ? plural(Math.round(length / 3600e3), 'hour') : plural(Math.round(length / DAY), 'day')
+  const span = length < 2 * DAY ? plural(Math.round(length / 3600e3), 'hour') : plural(Math.round(length / DAY), 'day')
+  const end = Date.parse(tested.to)
+  const isOld = Date.now() - end > DAY // as after an import
+  const past = isOld ? `${span} before ${f.stamp(end, 0)}` : 'past ' + span
   if (!tests) return <>{reason}</>
   const last = fired.at(-1)
-  if (!last) return <b class="b">Wouldn’t have fired in the past {past}.</b>
+  if (!last) return <b class="b">Wouldn’t have fired in the {past}.</b>
   return (
     <>
       <b class="b">
-        Would have fired {fired.length === 1 ? 'once' : `${f.number(fired.length)} times`} in the past {past}
+        Would have fired {fired.length === 1 ? 'once' : `${f.number(fired.length)} times`} in the {past}
       </b>
       , {fired.length > 1 && 'most recently '}from {f.stamp(Date.parse(last.from), 0)}
-      {last.to ? '.' : ' until now.'}
+      {last.to ? '.' : isOld ? ' until then.' : ' until now.'}
     </>
   )
 }
