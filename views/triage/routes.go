@@ -301,8 +301,12 @@ func (s *Routes) spare(ctx context.Context, d *table.Decision, targets []target)
 	}
 	var found []Alert
 	var all []*cases.Case
-	for _, t := range targets {
-		id, entity, err := s.Alerts.Find(t.ID)
+	for _, one := range decisionsOn(targets, d) {
+		var v verdict
+		if s.prepare(&v, one); v.status == http.StatusPreconditionFailed { // a refused decision must change nothing
+			continue
+		}
+		id, entity, err := s.Alerts.Find(one.Alert)
 		if err != nil {
 			return s.Problem(err)
 		}
@@ -325,12 +329,17 @@ func (s *Routes) spare(ctx context.Context, d *table.Decision, targets []target)
 
 // decide writes a decision on each target and waits until all have been taken or refused, or the time is up.
 func (s *Routes) decide(ctx context.Context, d *table.Decision, targets []target) []verdict {
+	return s.writeDecisions(ctx, decisionsOn(targets, d))
+}
+
+// decisionsOn returns a copy of a decision for each target.
+func decisionsOn(targets []target, d *table.Decision) []*table.Decision {
 	all := make([]*table.Decision, len(targets))
 	for i, t := range targets {
 		all[i] = d.CloneVT()
 		all[i].Id, all[i].Alert, all[i].ExpectedRevision = d.Id+"/"+t.ID, t.ID, t.Revision
 	}
-	return s.writeDecisions(ctx, all)
+	return all
 }
 
 // writeDecisions writes decisions in the given order, and waits for their results until the time is up.
