@@ -63,7 +63,7 @@ webhooks:
 	p := &prober{running: up, mask: maskOf("o-probed"), known: up.discover(analyst), reached: map[string]bool{}}
 	up.awaitAnswer(analyst, "/v1/cases", `"id":"k-`)
 	up.awaitAnswer(analyst, "/v1/orders?source=facts&where=customer:"+p.mask, `"o-probed"`) // lookups do work
-	up.says("publishes cases") // it announces only later cases, and those after 15 seconds
+	up.says("publishes cases")                                                              // it announces only later cases, and those after 15 seconds
 	up.wantStatus(http.StatusOK, admin, "POST", "/v1/events", fmt.Sprintf(`{"id":"late","type":"order.created",`+
 		`"time":%d,"order_id":"o-late","email_hash":"late","currency":"EUR","total":"5.00"}`, time.Now().Unix()))
 
@@ -81,6 +81,15 @@ webhooks:
 	p.probeOthers(access.Viewer)
 	// Shops often number their customers and their orders alike.
 	up.wantStatus(http.StatusNotFound, analyst, "GET", "/v1/orders/"+maskOf("1042"), "")
+	up.wantStatus(http.StatusOK, admin, "POST", "/v1/events", "["+order("o-7001", "7001")+","+
+		strings.Replace(order("7001", "another"), `"total"`, `"buyer_name":"y","total"`, 1)+"]")
+	up.wantStatus(http.StatusOK, admin, "POST", "/v1/lists/block/entries", `{"kind":"order","values":["7001"]}`)
+	for _, search := range []string{"/v1/cases?q=", "/v1/alerts?q=", "/v1/lists/block/entries?q="} {
+		up.awaitAnswer(analyst, search+"7001", `"total":1\b`)
+		if got := up.request(analyst, "GET", search+maskOf("o-7001"), ""); !strings.Contains(got.body, `"total":0`) {
+			t.Errorf("%s finds the order that has the masked customer's number: %s", search, got)
+		}
+	}
 
 	up.wantStatus(http.StatusOK, analyst, "PUT", "/v1/boards/mailed", fmt.Sprintf(`{"title":%q,"panels":[{"id":"a",`+
 		`"show":"number","metric":"orders","where":["coupon!:%[1]s"],"width":2,"height":2}]}`, p.mask))

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/url"
 	"regexp"
 	"slices"
 	"strconv"
@@ -205,8 +206,10 @@ func (s *Routes) listEntries(ctx context.Context, in *entriesInput) (*entriesOut
 	if err != nil {
 		return nil, err
 	}
+	hadMask := route.WithMaskedSearch(ctx, url.Values{"q": {in.Q}}).Has(personal.MaskedSearch)
 	page, total := s.Lists.Page(func(e lists.Entry) bool {
-		return e.List == in.Name && e.Active(now) && (in.Kind == "" || e.Kind() == in.Kind) && found(e)
+		return e.List == in.Name && e.Active(now) && (in.Kind == "" || e.Kind() == in.Kind) && found(e) &&
+			(!hadMask || personal.IsKind(e.Kind()))
 	}, after, in.Limit+1)
 	out := showEntries(page[:min(len(page), in.Limit)])
 	if out.Body.Total = total; len(page) > in.Limit {

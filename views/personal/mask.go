@@ -97,6 +97,10 @@ var masks = regexp.MustCompile(maskPrefix + `[A-Za-z0-9_-]{12,}`)
 // is treated as plain text.
 var filters = []string{"entity", "q", "prefix", "where", "cursor", "about"}
 
+// MaskedSearch is the parameter that RevealFilters adds if q had a mask. The search must then match only personal ids.
+// If it also found the order whose id is the same text, its result would show what the mask stands for.
+const MaskedSearch = "q_had_mask"
+
 // RevealFilters replaces the masks in a request's filter parameters with their real values, and reports whether it
 // found any. If so, error messages must not echo the request. A mask stays closed where it stands for something that
 // responses show in plain text, such as a coupon or an order's id.
@@ -106,7 +110,9 @@ func (m *Mask) RevealFilters(params map[string][]string) (found bool) {
 			if name == "where" {
 				params[name][i] = m.revealConditions(text, &found)
 			} else if kind, _, _ := strings.Cut(text, ":"); name != "entity" || IsKind(kind) {
-				params[name][i] = m.Reveal(text, &found)
+				if params[name][i] = m.Reveal(text, &found); name == "q" && params[name][i] != text {
+					params[MaskedSearch] = []string{"true"}
+				}
 			}
 		}
 	}

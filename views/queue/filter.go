@@ -13,6 +13,7 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"weir/topology/alert"
+	"weir/views/personal"
 	"weir/views/query"
 	"weir/views/search"
 )
@@ -22,6 +23,7 @@ type Filter struct {
 	status, severity, rule, typology, assignee []string
 	entity, alert, order                       []string
 	text, reopened                             string
+	hadMask                                    bool // see personal.MaskedSearch
 
 	sort  string
 	limit int
@@ -44,7 +46,7 @@ var (
 // Parse checks the parameters of GET /v1/cases. Its errors are of type *query.ParamError.
 func Parse(params url.Values) (*Filter, error) {
 	for _, name := range slices.Sorted(maps.Keys(params)) {
-		if !slices.Contains(parameters, name) {
+		if !slices.Contains(parameters, name) && name != personal.MaskedSearch {
 			return nil, invalid(name, "unknown parameter for cases; use %s", strings.Join(parameters, ", "))
 		}
 	}
@@ -83,6 +85,9 @@ func Parse(params url.Values) (*Filter, error) {
 		if kind, id, _ := strings.Cut(e, ":"); kind == "" || id == "" {
 			return nil, invalid("entity", "%q must be kind:id, such as customer:c-1", e)
 		}
+	}
+	if f.hadMask = params.Has(personal.MaskedSearch); f.hadMask {
+		canonical.Set(personal.MaskedSearch, "true")
 	}
 	f.key = canonical.Encode()
 	return f, f.parsePage(params)

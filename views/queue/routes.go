@@ -123,7 +123,7 @@ func (in *casesInput) params() url.Values {
 type casesOutput struct{ Body CaseList }
 
 func (s *Routes) listCases(ctx context.Context, in *casesInput) (*casesOutput, error) {
-	f, err := Parse(in.params())
+	f, err := Parse(route.WithMaskedSearch(ctx, in.params()))
 	if err != nil {
 		return nil, s.Problem(err)
 	}

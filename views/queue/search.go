@@ -11,6 +11,7 @@ import (
 	"weir/topology/alert"
 	"weir/topology/event"
 	"weir/views/cases"
+	"weir/views/personal"
 	"weir/views/search"
 )
 
@@ -134,7 +135,7 @@ func (x *index) each(f *Filter, fn func(*Entry)) {
 			ordersAsEntities.add(x.byOrder[id]...)
 		}
 	}
-	matchesText := x.textMatcher(f.text)
+	matchesText := x.textMatcher(f.text, f.hadMask)
 	for _, e := range x.entries {
 		if (len(f.alert) == 0 || alerts.has(e)) && (len(f.order) == 0 || orders.has(e)) && f.matchesAlerts(e) &&
 			(len(f.entity) == 0 || ordersAsEntities.has(e) || slices.ContainsFunc(f.entity, e.involves)) &&
@@ -162,7 +163,7 @@ func (e *Entry) involves(entity string) bool {
 
 // textMatcher returns a test for the filter q. Parts of ids don't match, because they would let a role that sees masks
 // find an id one character at a time.
-func (x *index) textMatcher(text string) func(*Entry) bool {
+func (x *index) textMatcher(text string, hadMask bool) func(*Entry) bool {
 	named, lower := set{}, strings.ToLower(text)
 	named.add(x.find(text), x.byAlert[text])
 	named.add(x.byOrder[text]...)
@@ -174,6 +175,16 @@ func (x *index) textMatcher(text string) func(*Entry) bool {
 		entities = append(entities, "ip:"+event.IPEntity(addr.String()))
 	}
 	bit, hasID := bitOf(text), func(entity string) bool { return idOf(entity) == text }
+	if hadMask {
+		isPerson := func(entity string) bool {
+			kind, id, _ := strings.Cut(entity, ":")
+			return personal.IsKind(kind) && (id == text || slices.Contains(entities, entity))
+		}
+		return func(e *Entry) bool {
+			return e.mayHave(text, bit) && slices.ContainsFunc(e.unpacked().Entities, isPerson) ||
+				slices.ContainsFunc(entities, func(entity string) bool { return isPerson(entity) && e.involves(entity) })
+		}
+	}
 	return func(e *Entry) bool {
 		return named.has(e) || strings.Contains(e.traits.Value().text, lower) ||
 			e.mayHave(text, bit) && slices.ContainsFunc(e.unpacked().Entities, hasID) ||

@@ -50,6 +50,14 @@ func SentParams(ctx context.Context) url.Values {
 	return params
 }
 
+// WithMaskedSearch adds personal.MaskedSearch to a request's parameters if its q had a mask, and returns them.
+func WithMaskedSearch(ctx context.Context, params url.Values) url.Values {
+	if Hides(ctx) && SentParams(ctx).Get("q") != params.Get("q") {
+		params.Set(personal.MaskedSearch, "true")
+	}
+	return params
+}
+
 // withMasks prepares a request from a user who may not see personal data. It puts a mask in the context, and reveals
 // the masks in the parameters that the route lists in [Op.Reveals]. The URL path stays unchanged, so headers and logs
 // that echo it still show masks.

@@ -13,6 +13,7 @@ import (
 
 	"weir/topology/alert"
 	"weir/topology/event"
+	"weir/views/personal"
 	"weir/views/query"
 )
 
@@ -56,8 +57,10 @@ type Query struct {
 	Sort                                                    Sort
 	Limit                                                   int
 	whole                                                   bool // Text is no part of an entity, but all of its id
-	after                                                   *cursor
-	key                                                     string
+
+	hadMask bool // see personal.MaskedSearch
+	after   *cursor
+	key     string
 }
 
 // Key is the question in canonical form, without its page: equal keys find equal alerts.
@@ -90,11 +93,11 @@ var parameters = []string{"status", "rule", "severity", "entity", "kind", "episo
 //	limit, cursor         a page: 1 to 500 (default 100), and where it begins
 func Parse(params url.Values) (*Query, error) {
 	for p := range params {
-		if !slices.Contains(parameters, p) {
+		if !slices.Contains(parameters, p) && p != personal.MaskedSearch {
 			return nil, wrong(p, "unknown parameter for an alert search; use %s", strings.Join(parameters, ", "))
 		}
 	}
-	q := &Query{}
+	q := &Query{hadMask: params.Has(personal.MaskedSearch)}
 	for _, list := range []struct {
 		name  string
 		into  *[]string
@@ -231,7 +234,8 @@ func (q *Query) parsePage(params url.Values) error {
 func (q *Query) canonical(params url.Values) string {
 	v := url.Values{"status": q.Status, "rule": q.Rule, "severity": q.Severity, "entity": q.Entity, "kind": q.Kind, "episode": q.Episode,
 		"assignee": q.Assignee, "q": {q.text}, "min_score": {strconv.FormatInt(q.MinScore, 10)}, "shadow": {q.Shadow}, "sort": {string(q.Sort)}}
-	for _, name := range []string{"started_from", "started_to", "last_from", "last_to", "resolved"} {
+	for _, name := range []string{"started_from", "started_to", "last_from", "last_to", "resolved",
+		personal.MaskedSearch} {
 		if text := params.Get(name); text != "" {
 			v.Set(name, text)
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"weir/topology/event"
+	"weir/views/personal"
 )
 
 // Moment is when a question is asked: relative bounds follow it.
@@ -183,6 +184,9 @@ func (m *matcher) rest(a *Alert) bool {
 
 // says tells whether the text is part of the alert's title, entity or own fields, or names its id or one of its orders.
 func (m *matcher) says(a *Alert) bool {
+	if m.q.hadMask {
+		return personal.IsKind(kindOf(a.Entity)) && m.names(a)
+	}
 	t := &m.titles[a.title]
 	if *t == 0 {
 		*t = -1

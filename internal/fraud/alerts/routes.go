@@ -164,7 +164,7 @@ type Facets struct {
 type alertsOutput struct{ Body AlertList }
 
 func (s *Routes) listAlerts(ctx context.Context, in *alertsInput) (*alertsOutput, error) {
-	q, err := search.Parse(in.params())
+	q, err := search.Parse(route.WithMaskedSearch(ctx, in.params()))
 	if err != nil {
 		return nil, s.Problem(err)
 	}
