@@ -219,9 +219,11 @@ func (g *greedyViewer) subscribe(n int) {
 	}
 	for err == nil {
 		var frame io.Reader
+		head := make([]byte, len(`{"type":"snap`))
 		if _, frame, err = ws.NextReader(); err == nil {
-			head := make([]byte, len(`{"type":"snap`))
-			_, _ = io.ReadFull(frame, head)
+			_, err = io.ReadFull(frame, head)
+		}
+		if err == nil {
 			g.note(strings.TrimPrefix(string(head), `{"type":"`))
 		}
 	}
