@@ -13,6 +13,7 @@ import (
 	"github.com/gorilla/websocket"
 
 	"weir/internal/support/fair"
+	"weir/internal/support/tasks"
 	"weir/topology/access"
 	"weir/topology/tracing"
 	"weir/views/query"
@@ -66,13 +67,14 @@ type pings struct {
 // conn is one client. Its reader owns hello, the bucket and changes of subs. There is no writer while nothing waits: the first
 // frame that is queued starts one, which ends when the queue is empty. Everything else is under mu.
 type conn struct {
-	hub     *Hub
-	wire    wire
-	session string
-	address string
-	isLocal bool          // see route.IsLocal
-	gone    chan struct{} // closed when the reader has ended
-	ended   chan struct{} // closed when the last writer has
+	hub      *Hub
+	wire     wire
+	session  string
+	address  string
+	isLocal  bool          // see route.IsLocal
+	gone     chan struct{} // closed when the reader has ended
+	ended    chan struct{} // closed when the last writer has
+	tooEarly chan struct{} // signals earlyIDs; nil for a websocket
 
 	greeted             bool
 	bucket              bucket
@@ -83,6 +85,7 @@ type conn struct {
 	token        string // of hello
 	who          access.Identity
 	subs         []*subscription
+	earlyIDs     []string // of a stream's subscriptions that are to be repeated
 	queue        []*frame
 	queued       int       // bytes in queue
 	held         int       // memory of the frames in queue, and of those being written
@@ -276,6 +279,12 @@ func (c *conn) refuse(id string, err error, hadMasks bool) {
 		p = &Problem{Title: p.Title, Status: p.Status, Param: p.Param, Detail: c.hub.private.Unnamed(p.Status)}
 	}
 	c.problem(id, p)
+	if p.Status == http.StatusServiceUnavailable && c.tooEarly != nil {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.earlyIDs = append(c.earlyIDs, id)
+		tasks.Wake(c.tooEarly)
+	}
 }
 
 func (c *conn) problem(id string, p *Problem) { c.send(errorFrame{Type: "error", ID: id, Error: p}) }

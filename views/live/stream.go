@@ -2,6 +2,7 @@ package live
 
 import (
 	"bytes"
+	"context"
 	"crypto/rand"
 	"encoding/json"
 	"fmt"
@@ -15,6 +16,8 @@ import (
 	"strings"
 	"sync/atomic"
 	"time"
+
+	"weir/topology/retry"
 )
 
 const maxFormBytes = 512 << 10
@@ -47,6 +50,7 @@ func (h *Hub) Stream(w http.ResponseWriter, r *http.Request) {
 		r.URL.RawQuery += "&" + string(form)
 	}
 	c := newConn(h, e, rand.Text(), addressOf(r))
+	c.tooEarly = make(chan struct{}, 1)
 	c.captureCredentials(r)
 	if err := c.identify(tokenOf(r)); err != nil {
 		w.Header().Set("WWW-Authenticate", "Bearer")
@@ -83,15 +87,35 @@ func (h *Hub) Stream(w http.ResponseWriter, r *http.Request) {
 			c.subscribe(&subs[i])
 		}
 	})
-	select {
-	case <-r.Context().Done():
-		close(c.gone)
-		c.close(0, "")
-		<-c.ended
-	case <-c.ended:
-		close(c.gone)
-	}
+	c.keepStream(r.Context(), subs)
+	close(c.gone)
+	c.close(0, "")
+	<-c.ended
 	h.forget(c)
+}
+
+// keepStream returns when a stream or its request has ended. Until then, it repeats the subscriptions that were refused
+// because a table wasn't ready. The client of a stream can't do that, and would get ticks without ever getting rows.
+func (c *conn) keepStream(ctx context.Context, subs []clientFrame) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-c.ended:
+			return
+		case <-c.tooEarly:
+		}
+		retry.Pause(ctx, time.Second)
+		c.mu.Lock()
+		ids := c.earlyIDs
+		c.earlyIDs = nil
+		c.mu.Unlock()
+		for _, f := range subs {
+			if f.Resume = nil; slices.Contains(ids, f.ID) && ctx.Err() == nil {
+				c.contain(func() { c.subscribe(&f) })
+			}
+		}
+	}
 }
 
 func (h *Hub) refuseStream(w http.ResponseWriter, p *Problem) {

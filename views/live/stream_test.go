@@ -18,6 +18,7 @@ import (
 	"weir/internal/dev/testkit/querytest"
 	"weir/internal/dev/testkit/tier"
 	"weir/views/live"
+	"weir/views/query"
 )
 
 // stream is a client of server-sent events. Its frames go to a client of the protocol, and are held to the document.
@@ -129,6 +130,20 @@ func TestStreamOfOneTopicByItsFilter(t *testing.T) {
 	s := w.stream(t, url.Values{"topic": {"metrics/orders"}, "by": {"region"}, "interval_ms": {"20"}}, nil, map[string]*state{"metrics/orders": {rows: map[string]string{}}})
 	want := w.answer(t, "orders", byRegion)
 	s.until("the snapshot", func() bool { return maps.Equal(s.subs["metrics/orders"].rows, want) })
+}
+
+func TestAStreamThatOpensBeforeItsTableGetsItsRowsLater(t *testing.T) {
+	tier.Virtual(t, func(t *testing.T) {
+		w := start(t, live.Limits{})
+		w.Add(eu, 3, 0)
+		want := w.answer(t, "orders", byRegion)
+		w.Break(&query.NotReadyError{Table: "metrics", Why: "it is starting"})
+		s := w.stream(t, url.Values{"topic": {"metrics/orders"}, "by": {"region"}}, nil,
+			map[string]*state{"metrics/orders": {rows: map[string]string{}}})
+		s.until("two refusals", func() bool { return len(s.errors) >= 2 })
+		w.Break(nil)
+		s.until("the snapshot", func() bool { return maps.Equal(s.subs["metrics/orders"].rows, want) })
+	})
 }
 
 func TestStreamsThatCannotBe(t *testing.T) {
