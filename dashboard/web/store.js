@@ -47,10 +47,10 @@ export function callMe(name) {
   try { localStorage.setItem('weir-author', name) } catch { /* as above */ }
 }
 
-/** The time that ages are told from: the clock, or for a replay of old data the watermark. */
+/** Returns the time that ages are counted from. It is the clock even if events trail it, or old ones would look new. */
 export function present() {
-  const now = Date.now(), mark = Date.parse(connection.value.meta?.watermark ?? '')
-  return now - mark > 3600e3 ? mark : now
+  connection.value // changes with every tick, so that ages are drawn again
+  return Date.now()
 }
 
 export const local = signal((new URLSearchParams(location.search).get('tz') ?? kept('weir-tz')) === 'local')
