@@ -9,8 +9,8 @@ func TestPageCalculationsAndFormatting(t *testing.T) {
 	p := startBrowser(t).open(s.url+"/nowhere", 300, 300) // a page with the import map
 	p.until("the page to load", `document.readyState`, "complete")
 	p.eval(`(async () => {
-		const [m, say, f, flow, csv, goal, boards] = await Promise.all(['model', 'say', 'format', 'flow', 'csv',
-			'ui/metric/goal', 'ui/metric/boards'].map(name => import('/' + name + '.js')))
+		const [m, say, f, flow, csv, goal, boards, order] = await Promise.all(['model', 'say', 'format', 'flow',
+			'csv', 'ui/metric/goal', 'ui/metric/boards', 'pages/order/lateness'].map(name => import('/' + name + '.js')))
 		const span = (name, now) => m.spanOf(name, Date.parse(now)).map(m.minuteOf)
 		const merged = (...three) => { try { return boards.merged(...three) } catch { return 'conflict' } }
 		const inZone = (zone, run) => {
@@ -18,7 +18,7 @@ func TestPageCalculationsAndFormatting(t *testing.T) {
 			try { return run() } finally { f.zoneBy(() => false, () => 'UTC') }
 		}
 		const at = minutes => new Date(minutes * 60e3).toISOString()
-		const late = (...events) => m.lateness(events.map(([time, arrived], i) =>
+		const late = (...events) => order.lateness(events.map(([time, arrived], i) =>
 			({ type: i ? 'payment.captured' : 'order.created', time: at(time), arrived_at: at(arrived) })))
 		Object.assign(window, { m, say, f, flow, csv, goal, span, merged, inZone, late })
 	})()`)
