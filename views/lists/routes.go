@@ -307,6 +307,9 @@ func (s *Routes) listedEntity(ctx context.Context, kind, value string, ofEmail f
 	if s.Privacy != nil && personal.IsKind(kind) {
 		value = cmp.Or(personal.From(ctx), s.Privacy.Mask).Reveal(value, new(bool))
 	}
+	if maskText.MatchString(value) && !personal.IsKind(kind) {
+		return "", errors.New("this is a mask, which stands for a person or card; use the " + kind + "'s own id")
+	}
 	if maskText.MatchString(value) {
 		return "", errors.New("this mask is no longer valid; reload the page, or use the real value")
 	}
