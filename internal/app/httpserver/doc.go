@@ -4,4 +4,5 @@
 //	server.go       listening, timeouts, and the limit on connections
 //	certificate.go  TLS certificates, which are reloaded when their files change
 //	files_unix.go, files_other.go  the limit on open files
+//	unsent_linux.go, unsent_other.go  the limit on what the kernel buffers for a client
 package httpserver

@@ -37,6 +37,7 @@ var procedures = map[string]string{
 	"stripe: Create a key":                       "TestTheBooksAgreeSoonAfterAnOutage",
 	"woocommerce: Make a key":                    "TestTheBooksAgreeSoonAfterAnOutage",
 	"providers: Connect a provider":              "TestTheManualRuns TestWebhooksReachKafka",
+	"connections: Move weir to another address":  "TestACopyLeavesTheWebhooksUntilTheMoveIsConfirmed",
 	"connections: Connect a store with a key":    "TestDashboardInABrowser",
 	"woocommerce: Install the plugin":            "TestWooCommercePluginStopsACardTester",
 	"deployment: Set up remote tables":           "TestRemoteViewServerAnswersLikeACopy",
