@@ -196,7 +196,8 @@ func (g *greedyViewer) get(path string, isStuck bool) {
 
 // subscribe opens a connection, and keeps it until the server ends it. Three in four read nothing.
 func (g *greedyViewer) subscribe(n int) {
-	dialer := websocket.Dialer{Subprotocols: []string{live.Subprotocol}, NetDialContext: g.dial}
+	dialer := websocket.Dialer{Subprotocols: []string{live.Subprotocol}, NetDialContext: g.dial,
+		EnableCompression: n%3 == 0}
 	ws, _, err := dialer.DialContext(g.ctx, "ws://"+g.address+live.SocketPath, nil)
 	if err != nil {
 		return

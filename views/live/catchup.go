@@ -155,20 +155,13 @@ func (c *cohort) sendSnapshot(s *subscription, gap bool) {
 		c.hub.stats.gaps.Inc()
 	}
 	for i, page := range c.snap {
-		frames = append(frames, c.pageFrame(s.id, page, i == len(c.snap)-1))
+		frames = append(frames, c.frame("snap", s.id, page, i == len(c.snap)-1))
 	}
 	if s.conn.enqueue(frames...) {
 		s.sent = c.seq
 	} else {
 		s.sent = 0
 	}
-}
-
-// pageFrame returns a frame that refers to a page of the snapshot, instead of copying it.
-func (c *cohort) pageFrame(id string, page []byte, isLast bool) *frame {
-	head := headed("snap", id, nil)
-	head[len(head)-1] = ','
-	return c.placed(&frame{data: head, page: page[1:]}, id, isLast)
 }
 
 func (c *cohort) buildSnapshot() error {

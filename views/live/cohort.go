@@ -272,7 +272,7 @@ func (c *cohort) publish() error {
 		if c.response != nil && s.sent == 0 && !s.paused { // it has joined before the first answer
 			c.sendSnapshot(s, false)
 		}
-		if s.paused || s.sent == c.seq || !c.covers(s.sent) {
+		if s.paused || s.sent == c.seq || !c.covers(s.sent) || s.conn.isBehind() {
 			continue // one that is behind is served once it has read its queue
 		}
 		k := kind{s.id, s.sent}
@@ -288,10 +288,9 @@ func (c *cohort) publish() error {
 			}
 			f = c.frame("delta", s.id, body, true)
 			f.current = c.metrics != nil
-			frames[k] = f
 		}
 		if s.conn.enqueue(f) {
-			s.sent, isSent = c.seq, true
+			s.sent, isSent, frames[k] = c.seq, true, f // only a frame that a client pays for is kept
 		}
 		c.hub.starts.settle()
 	}
@@ -306,7 +305,17 @@ func (c *cohort) publish() error {
 
 // frame is one of this cohort; whole tells that a client that has it holds the state of now.
 func (c *cohort) frame(kind, id string, body []byte, whole bool) *frame {
-	return c.placed(newFrame(headed(kind, id, c.hidden(body))), id, whole)
+	var f *frame
+	if len(body) < sharedBodyBytes {
+		f = newFrame(headed(kind, id, body))
+	} else {
+		f = &frame{data: headed(kind, id, nil), rest: body[1:]}
+		f.data[len(f.data)-1] = ','
+	}
+	if f.isBatched = c.response != nil; whole {
+		f.at, f.pushes = position{id, c.epoch, c.seq}, c.traced
+	}
+	return f
 }
 
 // hidden returns a frame's body as the cohort's subscribers may see it.
@@ -321,14 +330,6 @@ func (c *cohort) hidden(body []byte) []byte {
 	return hidden
 }
 
-// placed marks a frame as one of this cohort.
-func (c *cohort) placed(f *frame, id string, whole bool) *frame {
-	if f.isBatched = c.response != nil; whole {
-		f.at, f.pushes = position{id, c.epoch, c.seq}, c.traced
-	}
-	return f
-}
-
 func (c *cohort) deltaBody(from uint64) ([]byte, error) {
 	ops := c.merged(from)
 	encoded := make([]json.RawMessage, len(ops))
@@ -340,5 +341,6 @@ func (c *cohort) deltaBody(from uint64) ([]byte, error) {
 	if a := c.shown(); a != nil {
 		body.Info, body.Response = a.info, &a.state
 	}
-	return json.Marshal(body)
+	data, err := json.Marshal(body)
+	return c.hidden(data), err
 }

@@ -19,12 +19,12 @@ import (
 	"weir/views/query"
 )
 
-// frame is one message on its way to any number of connections: compressed and framed once. A page of a snapshot is
-// framed only when it is written, so that all subscribers share its body.
+// frame is one message on its way to any number of connections: compressed and framed once. A large one is framed
+// only when it is written, so that subscriptions with different ids share its body.
 type frame struct {
-	prepared  *websocket.PreparedMessage // nil for a page
+	prepared  *websocket.PreparedMessage // nil for a large frame
 	data      []byte
-	page      []byte   // follows data
+	rest      []byte   // follows data in a large frame
 	at        position // that a client holds once it has the frame; without an id: none
 	current   bool     // it tells how current the metrics are now
 	pushes    []*tracing.Push
@@ -45,7 +45,7 @@ func newFrame(data []byte) *frame {
 	return &frame{prepared: p, data: data}
 }
 
-func (f *frame) size() int { return len(f.data) + len(f.page) }
+func (f *frame) size() int { return len(f.data) + len(f.rest) }
 
 // wire is the socket under a connection. Only the writer calls write and end; close may be called at any time.
 type wire interface {

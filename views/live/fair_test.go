@@ -3,6 +3,7 @@ package live_test
 import (
 	"fmt"
 	"net/http"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -85,6 +86,25 @@ func TestStuckConnectionsMakeWayForOneThatReads(t *testing.T) {
 		must(t, reader.Follow(figure))
 		if time.Sleep(time.Second); reader.State(figure).Body() != large {
 			t.Errorf("the same client's reading connection gets %s", reader.State(figure).Problem)
+		}
+	})
+}
+
+func TestALargeDeltaIsNotCopiedForEachSubscription(t *testing.T) {
+	withBudget(t, 32<<20)
+	inSite(t, func(t *testing.T, s *site) {
+		stuck := clientOn(t, s.pipe(t))
+		stuck.send(map[string]any{"type": "hello"})
+		for id := range 200 {
+			stuck.sub(fmt.Sprint(id), figure, 100, nil)
+		}
+		time.Sleep(time.Second)
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		s.set("a", strings.Repeat("x", 1<<20))
+		time.Sleep(time.Second)
+		if runtime.ReadMemStats(&after); after.TotalAlloc-before.TotalAlloc > 50<<20 {
+			t.Errorf("a delta of 1 MiB took %d MiB", (after.TotalAlloc-before.TotalAlloc)>>20)
 		}
 	})
 }

@@ -24,6 +24,9 @@ const (
 	// leastHistoryBytes is the history that any cohort may keep. A larger one may keep as much as its rows take.
 	leastHistoryBytes = 64 << 10
 
+	// sharedBodyBytes is the size from which frames refer to their body, instead of copying it.
+	sharedBodyBytes = 32 << 10
+
 	// cutAfter is how long a client may fail to read one write while others are short of memory.
 	cutAfter = 2 * time.Second
 )
@@ -135,6 +138,13 @@ func (c *conn) isWaitingForMemory() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.isStarved
+}
+
+// isBehind reports whether a frame was refused since the connection last caught up.
+func (c *conn) isBehind() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.behind
 }
 
 // dropRefused removes a cohort for which no subscriber has memory. The caller must not hold any lock.

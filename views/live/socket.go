@@ -46,7 +46,7 @@ func (s *socket) writeFrame(f *frame) error {
 	if s.ws.EnableWriteCompression(f.size() >= s.limits.CompressionFloor); f.prepared != nil {
 		return s.ws.WritePreparedMessage(f.prepared)
 	}
-	return s.ws.WriteMessage(websocket.TextMessage, slices.Concat(f.data, f.page))
+	return s.ws.WriteMessage(websocket.TextMessage, slices.Concat(f.data, f.rest))
 }
 
 func (s *socket) ping(n pings) error {

@@ -204,7 +204,7 @@ func (e *events) write(frames []*frame) error {
 			e.buf.WriteString(formatPositions(e.at))
 			e.buf.WriteByte('\n')
 		}
-		e.event(f.data, f.page)
+		e.event(f.data, f.rest)
 	}
 	return e.send(e.limits.WriteWithin)
 }
