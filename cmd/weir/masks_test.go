@@ -82,7 +82,8 @@ webhooks:
 	// Shops often number their customers and their orders alike.
 	up.wantStatus(http.StatusNotFound, analyst, "GET", "/v1/orders/"+maskOf("1042"), "")
 	up.wantStatus(http.StatusOK, admin, "POST", "/v1/events", "["+order("o-7001", "7001")+","+
-		strings.Replace(order("7001", "another"), `"total"`, `"buyer_name":"y","total"`, 1)+"]")
+		fmt.Sprintf(`{"id":"7001","type":"order.created","time":%d,"order_id":"7001","email_hash":"another"}]`,
+			time.Now().Unix()))
 	up.wantStatus(http.StatusOK, admin, "POST", "/v1/lists/block/entries", `{"kind":"order","values":["7001"]}`)
 	for _, search := range []string{"/v1/cases?q=", "/v1/alerts?q=", "/v1/lists/block/entries?q="} {
 		up.awaitAnswer(analyst, search+"7001", `"total":1\b`)
