@@ -63,7 +63,8 @@ webhooks:
 	p := &prober{running: up, mask: maskOf("o-probed"), known: up.discover(analyst), reached: map[string]bool{}}
 	up.awaitAnswer(analyst, "/v1/cases", `"id":"k-`)
 	up.awaitAnswer(analyst, "/v1/orders?source=facts&where=customer:"+p.mask, `"o-probed"`) // lookups do work
-	up.says("publishes cases")                                                              // it announces only later cases, and those after 15 seconds
+	// It announces only later cases, and those after 15 seconds.
+	up.says("publishes cases")
 	up.wantStatus(http.StatusOK, admin, "POST", "/v1/events", fmt.Sprintf(`{"id":"late","type":"order.created",`+
 		`"time":%d,"order_id":"o-late","email_hash":"late","currency":"EUR","total":"5.00"}`, time.Now().Unix()))
 

@@ -207,7 +207,7 @@ func (p *poller) checkWebhooks(ctx context.Context) (time.Duration, error) {
 	if w.Problem = ""; err == nil || got.Active+got.Disabled > 0 {
 		w.Active, w.Disabled, w.Checked = got.Active, got.Disabled, new(time.Now().UTC())
 	}
-	if p.want.URL != "" && !p.want.MayChange { // they are elsewhere, which a provider may not tell from disabled
+	if p.want.URL != "" && !p.want.MayChange { // they go elsewhere, and a provider may report that as disabled
 		w.Disabled = 0
 	}
 	if p.onWebhooks != nil {

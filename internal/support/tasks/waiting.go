@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Meter is told when a request isn't doing its own work.
+// Meter receives the times in which a request isn't doing its own work.
 type Meter interface {
 	// Wait is called before a wait for the facts or for a turn at them, and its result after.
 	Wait() (end func())

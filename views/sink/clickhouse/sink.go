@@ -51,7 +51,7 @@ type Config struct {
 	Logger   *slog.Logger
 	Registry prometheus.Registerer // optional
 	Session  time.Duration         // after which others replace a dead instance; 0 means 10 s
-	// PublicURL tells a restored copy from its original, whose database it must not take.
+	// PublicURL distinguishes a restored copy from its original, whose database it must not take.
 	PublicURL string
 }
 
