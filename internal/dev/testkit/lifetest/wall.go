@@ -169,10 +169,7 @@ func PlayAtRandom(t *testing.T, seed uint64, rounds int, command Command) {
 		}
 		// Each round has every kind of step.
 		kinds := []func(){d.order, d.order, d.order, d.order, d.correct, d.correct, d.correct, d.importOrUndo,
-			d.importOrUndo, d.erase, d.reconnect, d.reconnect, d.restart, d.wait, d.testCards, d.closeForDays}
-		if rounds > 1 {
-			kinds = append(kinds, d.quietDay)
-		}
+			d.importOrUndo, d.erase, d.reconnect, d.reconnect, d.restart, d.wait, d.testCards, d.letDaysPass}
 		for step := range rounds * len(kinds) {
 			if step%len(kinds) == 0 {
 				d.Shuffle(len(kinds), func(i, j int) { kinds[i], kinds[j] = kinds[j], kinds[i] })
@@ -277,7 +274,13 @@ func (d *dice) testCards() {
 
 func (d *dice) restart() { d.restartAfter(0) }
 
-func (d *dice) closeForDays() { d.restartAfter(time.Duration(1+d.IntN(3)) * 24 * time.Hour) }
+// letDaysPass lets up to three days pass without an order. Simulating them all would take minutes, so weir is stopped
+// until just before the last midnight, which the wall then sees.
+func (d *dice) letDaysPass() {
+	year, month, day := time.Now().In(d.zone).Date()
+	d.restartAfter(time.Until(time.Date(year, month, day+1+d.IntN(3), 23, 58, 0, 0, d.zone)))
+	time.Sleep(4 * time.Minute)
+}
 
 // restartAfter stops weir for a while. The wall subscribes again as soon as the port is open, before the tables are.
 func (d *dice) restartAfter(pause time.Duration) {
@@ -293,7 +296,5 @@ func (d *dice) restartAfter(pause time.Duration) {
 	d.weir.start()
 	connecting.Wait()
 }
-
-func (d *dice) quietDay() { time.Sleep(26 * time.Hour) }
 
 func (d *dice) wait() { time.Sleep(2 * time.Minute) }
