@@ -341,7 +341,7 @@ function Plot(props: BandProps & { slots: Slot[]; frame: ReturnType<typeof frame
         <>
           <path class="band-axis" d={`M${x(now)} ${top}V${base}`} />
           <text x={x(now) + 6} y={top + 12}>
-            now
+            {Date.now() - now < 3600e3 && 'now'}
           </text>
         </>
       )}
