@@ -61,19 +61,23 @@ func RunCases(ctx context.Context, o Options, n int) (t Triage, err error) {
 // writeCardTesters writes the orders of n customers who have nothing in common, and each try several cards.
 func writeCardTesters(w io.Writer, start time.Time, n int) {
 	for i := range n {
-		at := start.Add(time.Duration(i) * caseEvery).Unix()
-		fmt.Fprintf(w, `{"id":"e-%[1]d","type":"order.created","time":%[2]d,"order_id":"o-%[1]d",`+
-			`"customer_id":"c-%[1]d","email":"c-%[1]d@example.com","currency":"EUR","total":"80.00",`+
-			`"client":{"device_id":"d-%[1]d","ip":"2001:db8:%[3]x:%[4]x::1"}}`+"\n", i, at, i>>16, i&0xffff)
-		for card := 1; card <= cardsPerCase; card++ {
-			kind := "payment.failed"
-			if card == cardsPerCase {
-				kind = "payment.captured"
-			}
-			fmt.Fprintf(w, `{"id":"e-%[1]d-%[2]d","type":%[3]q,"time":%[4]d,"order_id":"o-%[1]d",`+
-				`"payment_id":"p-%[1]d-%[2]d","currency":"EUR","amount":"80.00","method":"card",`+
-				`"card":{"fingerprint":"f-%[1]d-%[2]d"}}`+"\n", i, card, kind, at+int64(card))
+		writeCardTester(w, i, start.Add(time.Duration(i)*caseEvery).Unix())
+	}
+}
+
+// writeCardTester writes the order of the customer with a number, at a Unix time, and then its payments.
+func writeCardTester(w io.Writer, i int, at int64) {
+	fmt.Fprintf(w, `{"id":"e-%[1]d","type":"order.created","time":%[2]d,"order_id":"o-%[1]d",`+
+		`"customer_id":"c-%[1]d","email":"c-%[1]d@example.com","currency":"EUR","total":"80.00",`+
+		`"client":{"device_id":"d-%[1]d","ip":"2001:db8:%[3]x:%[4]x::1"}}`+"\n", i, at, i>>16, i&0xffff)
+	for card := 1; card <= cardsPerCase; card++ {
+		kind := "payment.failed"
+		if card == cardsPerCase {
+			kind = "payment.captured"
 		}
+		fmt.Fprintf(w, `{"id":"e-%[1]d-%[2]d","type":%[3]q,"time":%[4]d,"order_id":"o-%[1]d",`+
+			`"payment_id":"p-%[1]d-%[2]d","currency":"EUR","amount":"80.00","method":"card",`+
+			`"card":{"fingerprint":"f-%[1]d-%[2]d"}}`+"\n", i, card, kind, at+int64(card))
 	}
 }
 

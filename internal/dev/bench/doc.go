@@ -14,6 +14,7 @@
 //	takeover.go                          pauses while partitions move
 //	history.go                           a year of past orders into `weir up`
 //	cases.go                             confirming thousands of cases in `weir up`, and undoing that
+//	attack.go                            a card tester's ring against unrelated orders, and one more order in it
 //	fleet.go, lookups.go                 order lookups on several view servers, during a rolling restart
 //	clients.go, client.go, queries.go    many websockets and queries
 //	board.go, board_shop.go,

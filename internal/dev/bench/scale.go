@@ -5,10 +5,12 @@ import (
 	"fmt"
 )
 
-// The sizes of measureScale, as shares of W's orders. By default, they are 300,000 orders and 20,000 cases.
+// The sizes of measureScale, as shares of W's orders. By default, they are 300,000 orders, 20,000 cases, and
+// an attack of 50,000 orders.
 const (
 	serverShare = 0.6
 	casesShare  = 0.04
+	attackShare = 0.1
 )
 
 // The goals of measureScale. All but the last two are multiples of the other version's result, which is meant to be
@@ -23,6 +25,13 @@ const (
 
 	goalMemoryGrowth = 1.2 // with ten times the orders
 	goalStatusDelay  = 5   // seconds, at twice the rate
+)
+
+// The goals in an attack.
+const (
+	smallRing       = 250 // orders
+	goalAttack      = 2   // times the cost of unrelated orders, or of an order in a small ring
+	goalAttackDelay = 2   // seconds
 )
 
 const minStatuses = 30 // fewer say too little about their delay
@@ -49,6 +58,12 @@ func (r *runner) scaleTrials() ([]trial, error) {
 	}
 	all := []trial{{"year", sized(historyShare), tryYear}, {"tenth", sized(serverShare / 10), tryStored},
 		{"stored", sized(serverShare), tryStored}, {"cases", sized(casesShare), tryCases}}
+	ring := sized(attackShare)
+	ring.NeedsThisVersion = true // earlier ones would take hours
+	large, small := ring, ring
+	large.Orders, small.Orders = max(ring.Orders/2, smallRing), smallRing
+	all = append(all, trial{"ring", ring, tryAttack}, trial{"unrelated", ring, tryAttack},
+		trial{"small ring", small, tryGrowth}, trial{"large ring", large, tryGrowth})
 	if o.Rate == 0 {
 		return all, nil
 	}
@@ -96,6 +111,25 @@ func tryCases(ctx context.Context, o Options, name string, f figures) (fmt.Strin
 	return d, err
 }
 
+func tryAttack(ctx context.Context, o Options, name string, f figures) (fmt.Stringer, error) {
+	a, err := RunAttack(ctx, o, name == "ring")
+	if err == nil {
+		f.add(name, a.CPU.Seconds())
+		f.add(name+" delay", a.RingP99.Seconds())
+		f.add(name+" others' delay", a.OthersP99.Seconds())
+	}
+	return a, err
+}
+
+func tryGrowth(ctx context.Context, o Options, name string, f figures) (fmt.Stringer, error) {
+	g, err := RunGrowth(ctx, o)
+	if err == nil {
+		f.add(name+" fast", g.Fast.Bytes)
+		f.add(name+" single", g.Single.Bytes)
+	}
+	return g, err
+}
+
 func tryServing(ctx context.Context, o Options, name string, f figures) (fmt.Stringer, error) {
 	s, err := RunServing(ctx, o)
 	if err == nil {
@@ -127,5 +161,12 @@ func scaleGoals(ours, theirs figures) *Goals {
 	t.absolute("a restarted view server's memory", "MB", named("stored memory"), 0)
 	t.absolute("that memory, against a tenth of the orders", "×", ratio("stored memory", "tenth memory"),
 		goalMemoryGrowth)
+	t.absolute("a ring's CPU, against unrelated orders", "×", ratio("ring", "unrelated"), goalAttack)
+	t.absolute("from its orders to their risk statuses, p99", "s", named("ring delay"), goalAttackDelay)
+	t.absolute("the same for other customers", "s", named("ring others' delay"), goalAttackDelay)
+	t.absolute("allocations for an order in a large ring, against a small one", "×",
+		ratio("large ring fast", "small ring fast"), goalAttack)
+	t.absolute("the same for orders that come one at a time", "×", ratio("large ring single", "small ring single"),
+		goalAttack)
 	return t.Goals
 }
