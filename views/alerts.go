@@ -29,6 +29,7 @@ type Alerts struct {
 	indexed   atomic.Bool // all rows have been put into the index once
 	changed   derived.Changed[string]
 	observers []func(entity string, c *rows.Case)
+	large     largeCases
 
 	watchMu  sync.Mutex
 	watchers map[string]map[chan struct{}]struct{} // by entity
@@ -55,7 +56,7 @@ func (a *Alerts) Subscribe(changed func()) {
 }
 
 // Observe adds a callback for each case that is indexed: all of them at startup, and then those that change. The case
-// is nil if it was deleted. Call Observe before the view runs. The callback must not block.
+// is nil if it was deleted. Call Observe before the view runs. The callback must neither block nor change the case.
 func (a *Alerts) Observe(observer func(entity string, c *rows.Case)) {
 	a.observers = append(a.observers, observer)
 }
@@ -183,6 +184,7 @@ func (a *Alerts) follow(ctx context.Context) error {
 			return nil
 		case <-a.changed.Wake():
 		case now := <-tick.C:
+			a.large.expire(now.Add(-keepLargeCases))
 			if waiting, _ := a.changed.Waiting(); !a.index.Wake(now) && !waiting {
 				continue
 			}
@@ -216,7 +218,7 @@ func (a *Alerts) renew(ctx context.Context) error {
 	for start := 0; start < len(keys); start += applyAtOnce {
 		part := keys[start:min(start+applyAtOnce, len(keys))]
 		for i, key := range part {
-			c, err := a.Case(key)
+			c, err := a.shared(key)
 			var broken *brokenError
 			if errors.As(err, &broken) {
 				a.log.Error("cannot index some alerts; they won't appear in searches", "error", err)
@@ -239,6 +241,7 @@ func (a *Alerts) renewAll(ctx context.Context) error {
 	if ok, _ := a.recovered(); !ok {
 		return a.incomplete()
 	}
+	a.large.expire(time.Now())
 	seen := map[string]struct{}{}
 	err := a.scan(firstKey, lastKey, func(key string, value []byte) error {
 		key = strings.Clone(key)

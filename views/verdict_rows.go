@@ -15,8 +15,8 @@ func (v VerdictRows) Order(id string) (*rows.Order, error) {
 	return row, err
 }
 
-// Case returns an entity's alerts, or nil if there are none.
-func (v VerdictRows) Case(entity string) (*rows.Case, error) { return v.Views.Alerts.Case(entity) }
+// Case returns an entity's alerts, or nil if there are none. The caller must not change them.
+func (v VerdictRows) Case(entity string) (*rows.Case, error) { return v.Views.Alerts.shared(entity) }
 
 // Events returns an entity's newest events, newest first.
 func (v VerdictRows) Events(entity string, limit int) ([]*rows.Place, error) {

@@ -14,6 +14,7 @@
 //	rebuild.go   what changes after the table was deleted
 //	processor.go what is done with a record or a timer, on Kafka and in the simulator
 //	batch.go     findings that share one step, in a burst
+//	decode.go    reads a large row without allocating each of its hits
 //	group.go     the goka graph
 //	simulate.go  the group in the simulator
 //

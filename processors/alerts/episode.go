@@ -6,6 +6,7 @@ import (
 	"math/bits"
 	"slices"
 	"sort"
+	"sync"
 	"time"
 
 	"weir/topology/alert"
@@ -23,6 +24,9 @@ type link struct {
 	// between them only the count is left, or the cooldown was longer then.
 	joined bool
 }
+
+// linkStores has the memory for the links of a step. An alert in an attack has thousands.
+var linkStores = sync.Pool{New: func() any { return new([]link) }}
 
 // replace notes what a hit is now; nil if it no longer holds. The alerts follow in placeHits.
 func (s *step) replace(k *known, ref *table.HitRef) {
@@ -65,7 +69,13 @@ func (s *step) place(name string, changes map[uint64]*table.HitRef) {
 	}
 	refs := slices.DeleteFunc(slices.Collect(maps.Values(changes)), func(ref *table.HitRef) bool { return ref == nil })
 	slices.SortFunc(refs, compareHits)
-	var links []link
+	scratch := linkStores.Get().(*[]link)
+	links := (*scratch)[:0]
+	defer func() {
+		clear(links)
+		*scratch = links
+		linkStores.Put(scratch)
+	}()
 	var touched []*table.Alert
 	homes := map[uint64]*table.Alert{} // which had the hits
 	for _, a := range s.row.Alerts {
@@ -81,14 +91,15 @@ func (s *step) place(name string, changes map[uint64]*table.HitRef) {
 		isNear := func(ref *table.HitRef) bool { return near(a, ref.AtMs, cooldown) }
 		if len(homes) > before || slices.ContainsFunc(refs, isNear) {
 			touched = append(touched, a)
-			links = append(links, chain(a, changes, cooldown)...)
+			links = appendChain(links, a, changes, cooldown)
 		}
 	}
 	if len(refs)+len(homes) == 0 {
 		return
 	}
 	s.out.count(CounterHits, int64(len(refs)-len(homes)))
-	s.rebuild(name, r, touched, sessions(insert(links, refs, homes), cooldown))
+	links = insert(links, refs, homes)
+	s.rebuild(name, r, touched, sessions(links, cooldown))
 }
 
 // near reports whether a hit at a time belongs to the episode of an alert.
@@ -97,16 +108,15 @@ func near(a *table.Alert, at int64, cooldown time.Duration) bool {
 	return len(a.HitsKept) > 0 && at >= a.StartedMs-gap && at <= a.LastMs+gap
 }
 
-// chain is the hits of an alert without those that change.
-func chain(a *table.Alert, without map[uint64]*table.HitRef, cooldown time.Duration) []link {
-	links := make([]link, 0, len(a.HitsKept)+1)
-	joined := false
+// appendChain appends the hits of an alert, without those that change.
+func appendChain(links []link, a *table.Alert, without map[uint64]*table.HitRef, cooldown time.Duration) []link {
+	first, joined := len(links), false
 	for i, h := range a.HitsKept {
 		joined = joined || i > 0 && apart(a.HitsKept[i-1], h, cooldown)
 		if _, changes := without[h.Hit]; changes {
 			continue // what stood apart around it stays together
 		}
-		links = append(links, link{ref: h, from: a, joined: joined && len(links) > 0})
+		links = append(links, link{ref: h, from: a, joined: joined && len(links) > first})
 		joined = false
 	}
 	return links
@@ -117,9 +127,10 @@ func apart(before, after *table.HitRef, cooldown time.Duration) bool {
 	return after.AtMs-before.AtMs > cooldown.Milliseconds()
 }
 
-// insert merges sorted hits into the links.
+// insert merges sorted hits into the links, in place.
 func insert(links []link, refs []*table.HitRef, homes map[uint64]*table.Alert) []link {
-	merged := make([]link, 0, len(links)+len(refs))
+	links = slices.Insert(links, 0, make([]link, len(refs))...)
+	merged, links := links[:0], links[len(refs):]
 	for _, ref := range refs {
 		i := sort.Search(len(links), func(i int) bool { return compareHits(links[i].ref, ref) >= 0 })
 		merged, links = append(merged, links[:i]...), links[i:]

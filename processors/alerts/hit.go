@@ -84,7 +84,11 @@ func (s *step) get(key string) []byte {
 // forgetHits deletes what stands beside the row for these hits of an alert.
 func (s *step) forgetHits(a *table.Alert, hits []*table.HitRef) {
 	for _, h := range hits {
-		s.forget(hitKey(s.in.Entity, a.Rule, h.Hit))
+		if key := hitKey(s.in.Entity, a.Rule, h.Hit); s.settled(h.AtMs) {
+			s.forget(key)
+		} else { // the row is still there, so an attack needn't read one for each hit that is trimmed
+			s.set(key, nil)
+		}
 	}
 }
 
@@ -136,17 +140,18 @@ func sameClause(f *table.Finding) func(*table.Pending) bool {
 // id alone, which a rolling upgrade mixes with today's number.
 func (s *step) numberOf(ofRule string, hit uint64) uint64 {
 	if s.numbers == nil {
-		size := len(s.row.Pending) + len(s.in.more)
-		for _, a := range s.row.Alerts {
-			size += len(a.HitsKept)
-		}
-		s.numbers = make(map[hitID]uint64, size)
+		s.numbers = make(map[hitID]uint64, len(s.row.Pending)+len(s.in.more))
 		for _, p := range slices.Backward(s.row.Pending) {
 			s.numbers[hitID{p.Rule, rule.HitOf(p.Hit, p.AtMs)}] = p.Hit
 		}
-		for _, a := range s.row.Alerts {
-			for _, h := range a.HitsKept {
-				s.numbers[hitID{a.Rule, rule.HitOf(h.Hit, h.AtMs)}] = h.Hit
+	}
+	for _, a := range slices.Backward(s.row.Alerts) { // a map of thousands of hits would cost more than searching them
+		if a.Rule != ofRule {
+			continue
+		}
+		for _, h := range slices.Backward(a.HitsKept) {
+			if rule.HitOf(h.Hit, h.AtMs) == hit {
+				return h.Hit
 			}
 		}
 	}

@@ -127,7 +127,9 @@ func (s *processor) update(p logic.Input, key string, in *Input, rules ruleSet, 
 		return err
 	}
 	var row table.Case
-	if err := row.UnmarshalVTUnsafe(stored); err != nil {
+	release, err := decodeForStep(&row, stored)
+	defer release()
+	if err != nil {
 		if err := p.Corrupt(key, stored, err); err != nil {
 			return err
 		}

@@ -2,6 +2,7 @@ package alerts
 
 import (
 	"slices"
+	"sync"
 
 	"weir/topology/table"
 )
@@ -40,10 +41,20 @@ func bestHit(hits []*table.HitRef) *table.HitRef {
 	return best
 }
 
+// orderSets has empty maps with room for the orders of a large alert.
+var orderSets = sync.Pool{New: func() any { return map[string]bool{} }}
+
 // addRisk counts the orders of the alert's hits, and adds up what the last hit of each knew as its total, in the
 // alert's currency. The sum is unknown if no order has such a total.
 func addRisk(a *table.Alert) {
-	added := make(map[string]bool, len(a.HitsKept)) // whether the order's total is in the sum
+	added := map[string]bool{} // whether the order's total is in the sum
+	if len(a.HitsKept) > fewHits {
+		added = orderSets.Get().(map[string]bool)
+		defer func(set map[string]bool) {
+			clear(set)
+			orderSets.Put(set)
+		}(added)
+	}
 	a.RiskMinor, a.RiskLeftOut = 0, 0
 	for _, h := range slices.Backward(a.HitsKept) {
 		if h.OrderId == "" {

@@ -1,14 +1,12 @@
 package decide
 
 import (
-	"bytes"
 	"fmt"
 	"slices"
 	"strings"
 
-	"google.golang.org/protobuf/encoding/protowire"
-
 	"weir/internal/fraud/marks"
+	"weir/processors/alerts"
 	"weir/topology/alert"
 	"weir/topology/assessment"
 	"weir/topology/event"
@@ -45,7 +43,7 @@ func (w *work) addAlerts() {
 	}
 }
 
-// caseOf returns an entity's alerts as skim leaves them, or nil. It decodes each row once.
+// caseOf returns an entity's alerts as alerts.Skim leaves them, or nil. It decodes each row once.
 func (w *work) caseOf(entity string) *table.Case {
 	if c := w.cases[entity]; c != nil {
 		return c
@@ -64,7 +62,7 @@ func (w *work) caseOf(entity string) *table.Case {
 	if w.isNew {
 		orderID = ""
 	}
-	if w.skimmed, err = skim(w.skimmed[:0], row, orderID); err == nil {
+	if w.skimmed, err = alerts.Skim(w.skimmed[:0], row, orderID); err == nil {
 		err = c.UnmarshalVT(w.skimmed)
 	}
 	if err != nil {
@@ -158,68 +156,4 @@ func EntityReason(r *rule.Rule, a *table.Alert) (assessment.Reason, bool) {
 		reason.Action = assessment.Challenge
 	}
 	return reason, ok && !r.BeforePayment()
-}
-
-// Field numbers in rows.proto.
-const (
-	caseAlerts    = 1
-	alertFirst    = 21
-	alertLatest   = 22
-	alertHitsKept = 23
-	alertHistory  = 25
-)
-
-// skim appends an encoded table.Case to b, with only its alerts, and these without explanations, history and most hits
-// of other orders. In an attack, a row has thousands of hits, and decoding them would take longer than the whole
-// answer.
-func skim(b, row []byte, orderID string) ([]byte, error) {
-	id := []byte(orderID)
-	var kept []byte
-	err := eachField(row, func(number protowire.Number, _, value []byte) error {
-		if number != caseAlerts {
-			return nil
-		}
-		hasOrder := len(id) > 0 && bytes.Contains(value, id)
-		kept = kept[:0]
-		err := eachField(value, func(number protowire.Number, field, _ []byte) error {
-			switch number {
-			case alertFirst, alertLatest, alertHistory:
-			case alertHitsKept:
-				if hasOrder && bytes.Contains(field, id) {
-					kept = append(kept, field...)
-				}
-			default:
-				kept = append(kept, field...)
-			}
-			return nil
-		})
-		b = protowire.AppendBytes(protowire.AppendTag(b, caseAlerts, protowire.BytesType), kept)
-		return err
-	})
-	return b, err
-}
-
-// eachField calls fn with each field of a message, and with its content if it is a string or a message.
-func eachField(message []byte, fn func(number protowire.Number, field, content []byte) error) error {
-	for len(message) > 0 {
-		number, kind, tag := protowire.ConsumeTag(message)
-		if tag < 0 {
-			return protowire.ParseError(tag)
-		}
-		var content []byte
-		var n int
-		if kind == protowire.BytesType {
-			content, n = protowire.ConsumeBytes(message[tag:])
-		} else {
-			n = protowire.ConsumeFieldValue(number, kind, message[tag:])
-		}
-		if n < 0 {
-			return protowire.ParseError(n)
-		}
-		if err := fn(number, message[:tag+n], content); err != nil {
-			return err
-		}
-		message = message[tag+n:]
-	}
-	return nil
 }

@@ -134,7 +134,7 @@ func OrdersOf(a *table.Alert, most int) []string {
 			out = append(out, id)
 		}
 	}
-	for i := len(a.HitsKept) - 1; i >= 0; i-- {
+	for i := len(a.HitsKept) - 1; i >= 0 && len(out) < most; i-- {
 		add(a.HitsKept[i].OrderId)
 	}
 	for _, parts := range [][]*table.Finding{a.Latest, a.First} {
