@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 
 	"weir/internal/dev/testkit/ruletest"
+	"weir/internal/fraud/marks"
 	"weir/topology/alert"
 	"weir/topology/client"
 	"weir/topology/erasure"
@@ -227,5 +228,20 @@ func TestCopyKeepsTheTargetsOwnEntries(t *testing.T) {
 	e, _ := follow(t, kafka, "new").Table.Get("block", "card:f2")
 	if got := stored(t, kafka, "new"); err != nil || copied != 1 || got != "card:f1 card:f2" || e.Reason != "new" {
 		t.Errorf("copied %d, %v; the target has %q, and %+v", copied, err, got, e)
+	}
+}
+
+func TestProcessorsKeepOnlyWhatRulesCanMatch(t *testing.T) {
+	s := &Store{Table: new(lists.Table), OnlyForRules: true}
+	lifted := lists.Entry{List: "block", Entity: "card:lifted", Origin: lists.Origin{Removed: true}}
+	changes := Changes{Put: []lists.Entry{{List: "block", Entity: "card:stolen"}, {List: "block", Entity: "order:o"},
+		{List: "block", Entity: "card:lifted"}, lifted, marks.Mark{Order: "o", Action: marks.Case}.Entry()}}
+	for _, r := range changes.Records() {
+		if err := s.apply(string(r.Key), r.Value); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if kept := slices.Collect(s.Table.All()); len(kept) != 1 || kept[0].Entity != "card:stolen" {
+		t.Errorf("it keeps %+v", kept)
 	}
 }

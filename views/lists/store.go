@@ -16,6 +16,10 @@ import (
 // Store keeps Table up to date with the topic, and writes changes to the topic.
 type Store struct {
 	Table *lists.Table
+	// OnlyForRules leaves out what no rule's condition can match: held orders, and what analysts' decisions and removals
+	// have left behind. Set it before Load, and don't write to such a store.
+	OnlyForRules bool
+
 	topic *compacted.Replica
 	// onRecord, if set, sees each record's entry. Even an invalid value leaves the key's fields set.
 	onRecord func(lists.Entry)
@@ -56,7 +60,7 @@ func (s *Store) apply(key string, value []byte) error {
 	if s.onRecord != nil {
 		s.onRecord(e)
 	}
-	if err == nil && value == nil {
+	if err == nil && (value == nil || s.OnlyForRules && (e.Removed || e.Kind() == "order")) {
 		s.Table.Delete(e)
 	} else if err == nil {
 		s.Table.Put(e)

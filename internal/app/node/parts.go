@@ -88,6 +88,7 @@ func (n *Node) followBooks(ctx context.Context) error {
 		n.parts.start("erasures", erasures.Run)
 	}
 	store := lists.NewStore(n.Kafka, n.ListsTopic(), n.Logger)
+	store.OnlyForRules = !n.serves
 	n.shared.Lists, n.shared.ListStore = store.Table, store
 	if n.serves { // only view servers may create the topic
 		store.Create(ctx)
