@@ -36,7 +36,7 @@ func NewCheckout(c *core.Server, sender checkout.Sender, judge *verdict.Judge,
 	}
 	sampler.Ready = records.IsCurrent
 	if judge != nil {
-		judge.Answers = records.OfOrder
+		judge.Answers, judge.AskedWith = records.OfOrder, records.AskedWith
 	}
 	service := checkout.New(checkout.Config{
 		Settings:  decide.Settings{Orders: cfg.OrderSettings(), Thresholds: decide.Thresholds(d.Thresholds)},

@@ -46,9 +46,9 @@ func NewHolds(c *core.Server, v *Verdicts) (route.Feature, *push.Service, error)
 		return feature, nil, errors.New("verdicts: holding orders requires fraud rules, but rules.file is off")
 	}
 	settings := push.Config{Kafka: cfg.Kafka, Topic: cfg.HoldsTopic(), Session: cfg.SessionTimeout, Targets: targets,
-		Source: push.FromScreenedTables(c.Tables, v.Judge, c.Lists), Hold: assessment.Action(cfg.Verdicts.Hold),
+		Source: push.FromTables(c.Tables, v.Judge, nil), Hold: assessment.Action(cfg.Verdicts.Hold),
 		Within: cfg.Verdicts.Within, Observe: cfg.Decide.Observing(), PublicURL: cfg.Serve.PublicURL,
-		Logger: c.Logger, Budget: c.Tables.Derived.Budget}
+		Logger: c.Logger, Budget: c.Tables.Derived.Budget, Recorder: v.recorder}
 	if c.Registry != nil {
 		settings.Registry = c.Registry
 	}

@@ -19,6 +19,9 @@ type Verdicts struct {
 	Judge     *verdict.Judge      // nil if there are no rules
 	Stream    *status.OrderStream // what requests for verdicts wait on
 	Enforcers *triage.Enforcers   // what enforces holds; nil if the server has no lists
+
+	recorder *push.Recorder // schedules the verdicts for risk statuses and holds; nil without a Judge
+	leads    func() bool    // see NewStatuses
 }
 
 // NewVerdicts returns the feature of verdicts.
@@ -33,6 +36,8 @@ func NewVerdicts(c *core.Server) *Verdicts {
 			Thresholds: decide.Thresholds(cfg.Decide.Thresholds), HoldEarlier: cfg.Decide.HoldEarlier,
 			MayLackAlerts: tables.Alerts.MayLack, Lists: c.Lists, Within: cfg.Verdicts.Within,
 			Listed: c.Lists.Lookup, Skipped: tables.HasSkipped, LacksRefused: tables.LacksRefused}
+		v.recorder = push.NewRecorder(push.RecorderConfig{Kafka: cfg.Kafka, Views: tables, Judge: v.Judge,
+			Leads: func() bool { return v.leads() }, Topic: cfg.Names().In(topology.Forwarded), Logger: c.Logger})
 	}
 	routes := &verdict.Routes{Server: c.Routes, Verdicts: v.Judge, Stream: v.Stream,
 		AwaitOrder: v.Stream.AwaitOrder}
@@ -47,14 +52,14 @@ func NewVerdicts(c *core.Server) *Verdicts {
 
 // NewStatuses returns the feature that records risk statuses, and its hook for a checkout's answers. It runs on the
 // server for which leads is true, so it needs no election of its own.
-func NewStatuses(c *core.Server, judge *verdict.Judge, leads func() bool) (_ route.Feature, answered func(string)) {
-	if judge == nil {
+func NewStatuses(c *core.Server, v *Verdicts, leads func() bool) (_ route.Feature, answered func(string)) {
+	recorder := v.recorder
+	if recorder == nil {
 		return route.Feature{Name: "risk statuses"}, nil
 	}
-	recorder := push.NewRecorder(push.RecorderConfig{Kafka: c.Config.Kafka, Views: c.Tables, Judge: judge, Leads: leads,
-		Topic: c.Config.Names().In(topology.Forwarded), Logger: c.Logger})
+	v.leads = leads
 	c.Register(recorder)
 	c.Status.Probes.AreStatusesBehind, c.Status.Probes.Leads = recorder.IsBehind, leads
-	c.Routes.StatusesLag = push.NewProbe(c.Tables, judge).StatusesLag
+	c.Routes.StatusesLag = push.NewProbe(c.Tables, v.Judge).StatusesLag
 	return core.Background("risk statuses", recorder.Run), recorder.NoteAnswer
 }

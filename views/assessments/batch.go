@@ -150,6 +150,7 @@ func (b *batch) insert(e *entry, value []byte) {
 	place := e.place()
 	b.values[keyID+e.ID] = []byte(place[:stampSize])
 	b.put(e, value, 0)
+	b.putEntities(e, []byte(e.OrderID))
 	b.minute(e.At).add(e, 1)
 	if e.flags&(isOwn|isCompared) == isOwn {
 		b.answered = append(b.answered, place)
@@ -182,6 +183,7 @@ func (b *batch) remove(e *entry) {
 	if e.HeldOut != "" {
 		b.values[keyHeldOut+place] = nil
 	}
+	b.putEntities(e, nil)
 	b.minute(e.At).add(e, -1)
 	if latest := b.get(keyLatest + e.OrderID); len(latest) > 0 && string(latest[1:]) == place {
 		b.values[keyLatest+e.OrderID] = nil

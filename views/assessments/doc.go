@@ -12,6 +12,7 @@
 //	store.go    the local copy: its keys and their expiry
 //	batch.go    how a record changes the copy
 //	list.go     finds records in the copy
+//	entities.go finds the orders that were asked about with an entity
 //	notable.go  reads the records that the ledger needs
 //	tally.go    the counts of one minute
 //	summary.go  adds up the minutes of a window

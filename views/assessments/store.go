@@ -22,6 +22,7 @@ const (
 	keyNotable = "n" // place → flags, for the few records that aren't plain approvals
 	keyHeldOut = "h" // place → flags, for the records that a hold-out let through
 	keyLatest  = "l" // order id → action and place of its latest record
+	keyEntity  = "e" // hash of an entity, place → order id
 	keyMinute  = "t" // stamp of a minute → tally
 	keyState   = "p" // → position, in JSON
 
@@ -93,6 +94,8 @@ func decode(stored []byte) (*entry, error) {
 type position struct {
 	Topic string          `json:"topic"` // its id
 	Next  map[int32]int64 `json:"next"`
+	// EntitiesSince is the time from which all records have their keyEntity. Earlier releases don't store it.
+	EntitiesSince time.Time `json:"entities_since"`
 }
 
 // store is the local copy of the topic. Any goroutine may read it, but only the follower writes it or uses position.
@@ -115,7 +118,11 @@ func openStore(dir string, retention time.Duration, log *slog.Logger) (*store, e
 	state, err := db.Get(keyState)
 	if state != nil {
 		st.isUsed.Store(true)
-		err = json.Unmarshal(state, &st.position)
+		if err = json.Unmarshal(state, &st.position); err == nil && st.EntitiesSince.IsZero() {
+			err = st.startEntities(time.Now())
+		}
+	} else {
+		st.EntitiesSince = time.Unix(0, 0).UTC()
 	}
 	if err != nil {
 		return nil, errors.Join(err, db.Remove())

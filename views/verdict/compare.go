@@ -2,9 +2,7 @@ package verdict
 
 import (
 	"cmp"
-	"maps"
 	"slices"
-	"sync"
 	"time"
 
 	"weir/topology/assessment"
@@ -38,13 +36,11 @@ func (j *Judge) Compare(rec *assessment.Record, judgedUpTo, now time.Time) (*ass
 		}
 		entries = append(entries, e)
 	}
-	j.large.lend(r, judgedUpTo)
 	found, unclear := r.foundAt(o, entries)
 	found, unclear = r.withoutTies(o, entries, rec, found, unclear)
 	if r.err != nil {
 		return nil, false
 	}
-	j.large.keep(r, judgedUpTo)
 	found = slices.DeleteFunc(found, func(f assessment.Reason) bool { return f.Rule == rec.HeldOut })
 	c := r.compare(rec, found, unclear)
 	c.At, c.Mismatched = now.UTC(), o.mismatched(rec, entries)
@@ -93,7 +89,7 @@ func (r *reader) withoutTies(o *order, entries []*table.Entry, rec *assessment.R
 			if from == e.AtMs {
 				to += 999
 			}
-			return slices.ContainsFunc(r.ordersOf(match.Entity, from, to), func(id string) bool { return id != o.id })
+			return slices.ContainsFunc(r.ordersOf(match.Entity, from, to, 2), func(id string) bool { return id != o.id })
 		})
 	}
 	for _, given := range rec.Reasons {
@@ -203,37 +199,4 @@ func (o *order) entryFor(rec *assessment.Record, asked assessment.Event) *table.
 		}
 	}
 	return best
-}
-
-// largeCases caches the rows of hot entities, which take long to decode and which many answers share. A row is current
-// enough for as long as judgedUpTo stays the same.
-type largeCases struct {
-	mu         sync.Mutex
-	judgedUpTo time.Time
-	rows       map[string]*table.Case
-}
-
-const (
-	largeHits     = 64
-	maxLargeCases = 16
-)
-
-func (l *largeCases) lend(r *reader, judgedUpTo time.Time) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if !l.judgedUpTo.Equal(judgedUpTo) {
-		l.judgedUpTo, l.rows = judgedUpTo, map[string]*table.Case{}
-	}
-	maps.Copy(r.cases, l.rows)
-}
-
-func (l *largeCases) keep(r *reader, judgedUpTo time.Time) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	for entity, c := range r.cases {
-		isLarge := slices.ContainsFunc(c.GetAlerts(), func(a *table.Alert) bool { return len(a.HitsKept) >= largeHits })
-		if isLarge && l.judgedUpTo.Equal(judgedUpTo) && len(l.rows) < maxLargeCases {
-			l.rows[entity] = c
-		}
-	}
 }

@@ -2,6 +2,7 @@ package verdict
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -27,8 +28,7 @@ func (r *reader) later(o *order, now time.Time) []reason {
 	from := o.checkoutMs()
 	to := from + r.HoldEarlier.Milliseconds()
 	for _, payer := range o.payers() {
-		ids := r.ordersOf(payer, from, to)
-		for _, id := range ids[:min(len(ids), maxLater)] {
+		for _, id := range r.ordersOf(payer, from, to, maxLater) {
 			next := r.order(id)
 			if next == nil || next == o || next.checkoutMs() < from || kindOf(payer) != "card" && links.IsInShop(next.row) {
 				continue
@@ -72,12 +72,12 @@ func (r *reader) cause(o *order, payer string, now time.Time) (assessment.Reason
 	return weighed[0], true
 }
 
-// ordersOf returns the orders with an event of an entity between two times. Those with hits come first, and then the
-// newest. An entity's row has only the events that some feature needs.
-func (r *reader) ordersOf(entity string, fromMs, toMs int64) (ids []string) {
+// ordersOf returns up to limit orders with an event of an entity between two times. Those with hits come first, and
+// then the newest. An entity's row has only the events that some feature needs.
+func (r *reader) ordersOf(entity string, fromMs, toMs int64, limit int) (ids []string) {
 	seen := map[string]bool{"": true}
 	add := func(id string, atMs int64) {
-		if fromMs <= atMs && atMs <= toMs && !seen[id] {
+		if fromMs <= atMs && atMs <= toMs && len(ids) < limit && !seen[id] {
 			ids, seen[id] = append(ids, id), true
 		}
 	}
@@ -85,6 +85,9 @@ func (r *reader) ordersOf(entity string, fromMs, toMs int64) (ids []string) {
 		for _, h := range slices.Backward(a.HitsKept) {
 			add(h.OrderId, h.AtMs)
 		}
+	}
+	if len(ids) == limit {
+		return ids
 	}
 	events, err := r.Rows.Events(entity, maxEvents)
 	r.err = cmp.Or(r.err, err)
@@ -99,12 +102,12 @@ func (r *reader) ordersOf(entity string, fromMs, toMs int64) (ids []string) {
 // feature needs.
 func (j *Judge) Affected(entity string) ([]string, error) {
 	r := j.newReader()
-	ids := r.ordersOf(entity, 0, 1<<62)
+	ids := r.ordersOf(entity, 0, 1<<62, math.MaxInt)
 	if id, ok := strings.CutPrefix(entity, table.OrderEntity("")); ok {
 		ids = append(ids, id)
 	}
 	if j.HoldEarlier > 0 {
-		ids = append(ids, r.earlier(ids[:min(len(ids), maxAffected)])...)
+		ids = append(ids, r.earlier(ids[:min(len(ids), maxAffected)], nil)...)
 	}
 	slices.Sort(ids)
 	return slices.Compact(ids), r.err
@@ -118,12 +121,23 @@ func (j *Judge) AffectedByEntries(entity string) ([]string, error) {
 		return j.Affected(entity)
 	}
 	r := j.newReader()
-	ids := r.ordersOf(entity, 0, 1<<62)
+	ids := r.ordersOf(entity, 0, 1<<62, math.MaxInt)
 	return ids, r.err
 }
 
-// earlier returns the orders that a match on any of the given orders could hold.
-func (r *reader) earlier(ids []string) (found []string) {
+// Earlier returns the orders that a match on any of the given orders could hold, possibly with repeats. It leaves out
+// the cards and customers for which skips returns true.
+func (j *Judge) Earlier(ids []string, skips func(payer string) bool) ([]string, error) {
+	if j.HoldEarlier <= 0 {
+		return nil, nil
+	}
+	r := j.newReader()
+	found := r.earlier(ids, skips)
+	return found, r.err
+}
+
+// earlier implements Earlier. The callback may be nil.
+func (r *reader) earlier(ids []string, skips func(payer string) bool) (found []string) {
 	type span struct{ fromMs, toMs int64 }
 	spans := map[string]span{} // by payer, so that a hot card's row is read once
 	for _, id := range ids {
@@ -140,7 +154,9 @@ func (r *reader) earlier(ids []string) (found []string) {
 		}
 	}
 	for payer, s := range spans {
-		found = append(found, r.ordersOf(payer, s.fromMs, s.toMs)...)
+		if skips == nil || !skips(payer) {
+			found = append(found, r.ordersOf(payer, s.fromMs, s.toMs, math.MaxInt)...)
+		}
 	}
 	return found
 }

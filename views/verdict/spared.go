@@ -62,8 +62,8 @@ func (r *reader) isRegulars(o *order, needsDevice bool) bool {
 	if needsDevice {
 		own = append(own, o.devices()...)
 	}
-	ids := r.ordersOf(own[person], 0, o.checkoutMs()-marks.SettleTime.Milliseconds())
-	return slices.ContainsFunc(ids[:min(len(ids), maxLater)], func(id string) bool {
+	ids := r.ordersOf(own[person], 0, o.checkoutMs()-marks.SettleTime.Milliseconds(), maxLater)
+	return slices.ContainsFunc(ids, func(id string) bool {
 		old := r.order(id)
 		isNew := func(entity string) bool { return !slices.Contains(old.entities, entity) }
 		return old != nil && old != o && old.isPaid() && !slices.ContainsFunc(own, isNew) && !old.isFraud()

@@ -63,7 +63,10 @@ type Judge struct {
 	Rules  *rule.Current
 	Listed func(entities []string, ip string, at time.Time) []assessment.Reason // nil if there are no lists
 	// Answers returns an order's answers before payment, newest first, and false if some may be missing. It may be nil.
-	Answers    func(orderID string) (records []assessment.Record, complete bool)
+	Answers func(orderID string) (records []assessment.Record, complete bool)
+	// AskedWith returns the orders whose answers had an entity, and false if some since a time may be missing. It may
+	// be nil.
+	AskedWith  func(entity string, since time.Time) (orderIDs []string, complete bool)
 	Thresholds decide.Thresholds
 	Observe    bool // every verdict approves, and Would has the real action
 	// HoldEarlier is how much older than an order with a match the orders of its card or customer may be, and still be
@@ -79,8 +82,6 @@ type Judge struct {
 	Lists *lists.Table
 	// Within is the age up to which rules and lists can raise an order's risk status. 0 means any age.
 	Within time.Duration
-
-	large largeCases
 }
 
 // Of returns the verdict on an order as the rows are now, or nil if the order is unknown.
@@ -184,7 +185,7 @@ func (j *Judge) weigh(o *order, all []reason) (assessment.Action, int64, []asses
 		return isDecision(r.Reason) && r.Action == assessment.Block
 	})
 	isReported := slices.ContainsFunc(all, func(r reason) bool { return isFraudReport(r.Reason) })
-	open, settled, isAnyHeld := []assessment.Reason{}, []assessment.Reason(nil), false
+	open, settled, isAnyHeld := make([]assessment.Reason, 0, len(all)), []assessment.Reason(nil), false
 	for _, r := range all {
 		alone, _ := decide.Weigh([]assessment.Reason{r.Reason}, j.Thresholds)
 		isOverruled := r.Source != assessment.FromAnalyst && (isConfirmed || isReported && !isDecision(r.Reason))

@@ -34,7 +34,7 @@ func (s *Server) features(c *core.Server) ([]route.Feature, error) {
 	}
 	stores := connections.NewFeature(c, events, holder, woocommerce.Provider, stripe.Provider, shopify.Provider)
 	incidents, detected := figures.NewIncidents(c, stores.Problems)
-	statuses, answered := fraud.NewStatuses(c, verdicts.Judge, detected.Leads)
+	statuses, answered := fraud.NewStatuses(c, verdicts, detected.Leads)
 	checkout, err := fraud.NewCheckout(c, events, verdicts.Judge, answered)
 	if err != nil {
 		return nil, err

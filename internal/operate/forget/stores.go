@@ -41,7 +41,8 @@ var stores = []store{
 		views/queue.packed
 		views/live.alertFeed views/live.metricFeed views/live.orderFeed views/live.responses views/learning.results
 		views.Facts internal/figures/facts/store views/verdict/push.alerted views/verdict/push.Recorder
-		internal/fraud/linkkeys internal/files/register views/verdict/push.Probe views.linkWatch`},
+		internal/fraud/linkkeys internal/files/register views/verdict/push.Probe views.linkWatch
+		views.largeCases`},
 	{fate: transient,
 		files: `topology/sheet/join/sorter.go topology/sheet/strings.go views/imports/events.go views/backtest/rows.go`,
 		memory: `internal/shops/ingest.Producer topology/event/jsonfile.Reader topology/repartition.batch
@@ -75,7 +76,7 @@ var stores = []store{
 		receipt: Left{Where: "backtest results in view servers' memory",
 			Why: "for an hour after the backtest ends; the same goes for suggested rules and trained models"}},
 	{fate: expires, memory: `views.damagedRows views/audit.Auditor views/route.replies views/decide.hotCache views/find.Names
-		views/holdout.Sampler views/normal.Ranges views/verdict.largeCases
+		views/holdout.Sampler views/normal.Ranges views/verdict/push.finder views/verdict/push.follower
 		views/live.cohort views/live.conn views/live.Hub views/live.pending`,
 		receipt: Left{Where: "caches in view servers' memory",
 			Why: "until newer entries replace them; only a client that repeats a request or resumes live updates sees them",

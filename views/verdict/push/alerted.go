@@ -1,6 +1,7 @@
 package push
 
 import (
+	"slices"
 	"sync"
 
 	"github.com/cespare/xxhash/v2"
@@ -9,13 +10,23 @@ import (
 	"weir/topology/table"
 )
 
+// largeAlert is the number of hits from which an alert's orders count as a crowd.
+const largeAlert = 50
+
 // alerted is the set of entities that have fraud alerts. The zero value is empty and safe for concurrent use.
 type alerted struct {
-	mu   sync.RWMutex
-	sums map[uint64]uint64 // by the entity's hash: a checksum of its alerts, without their hits
+	mu sync.RWMutex
+	// sums has a checksum of each entity's alerts, without their hits, by the entity's hash. It is odd if one is large.
+	sums map[uint64]uint64
 }
 
 func isFraudAlert(a *table.Alert) bool { return !a.Shadow && a.Typology != rule.Operations }
+
+func hasLargeAlert(c *table.Case) bool {
+	return slices.ContainsFunc(c.GetAlerts(), func(a *table.Alert) bool {
+		return isFraudAlert(a) && len(a.HitsKept) >= largeAlert
+	})
+}
 
 // put takes an entity's alerts. It reports whether there are any, and whether more than their hits have changed.
 func (s *alerted) put(entity string, c *table.Case) (hasAny, hasChanged bool) {
@@ -24,6 +35,9 @@ func (s *alerted) put(entity string, c *table.Case) (hasAny, hasChanged bool) {
 		if isFraudAlert(a) {
 			sum += xxhash.Sum64String(a.Id+a.Status) + uint64(a.Score)
 		}
+	}
+	if sum <<= 1; hasLargeAlert(c) {
+		sum++
 	}
 	key := xxhash.Sum64String(entity)
 	s.mu.Lock()
@@ -38,8 +52,11 @@ func (s *alerted) put(entity string, c *table.Case) (hasAny, hasChanged bool) {
 	return sum != 0, sum != before
 }
 
-func (s *alerted) has(entity string) bool {
+func (s *alerted) sumOf(entity string) uint64 {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	return s.sums[xxhash.Sum64String(entity)] != 0
+	return s.sums[xxhash.Sum64String(entity)]
 }
+
+// isLarge reports whether a checksum is that of an entity with a large alert.
+func isLarge(sum uint64) bool { return sum%2 == 1 }

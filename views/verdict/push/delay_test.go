@@ -6,7 +6,7 @@ import (
 )
 
 func TestWhenStatusesCountAsBehind(t *testing.T) {
-	start, r := time.Now(), newRecording(&Recorder{}, nil)
+	start, r := time.Now(), newRecording(&Recorder{}, new(recordedShop))
 	at := func(minute time.Duration) time.Time { return start.Add(minute * time.Minute) }
 	for _, step := range []struct {
 		what      string

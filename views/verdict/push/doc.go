@@ -9,14 +9,18 @@
 //	source.go       the view server's tables, and their changes
 //	state.go        what a target has been sent about an order, and what it needs next; pure
 //	ledger.go       the states in Kafka
-//	reconciler.go   which orders to judge, and when to send and retry
+//	reconciler.go   when to send, retry and recheck
 //	target.go       what all targets have in common
 //	stores.go       connected stores as targets, and which target gets an order
 //	webhook.go      the targets: a signed webhook, shopify.go with shopify_holds.go, woocommerce.go
 //	shopify_admin.go  Shopify's access tokens and rate limit, which the poller of a store uses too
 //	reach.go        which targets would hold an order, and which orders a store holds
 //	recorder.go     writes risk statuses into the orders' own rows, in every shop; recording.go: which orders it judges
-//	alerted.go      the entities that have alerts; both use them to pick which orders to judge
+//	statuses.go     turns a verdict into the change that a row lacks
+//	schedule.go     passes its verdicts to the reconcilers
+//	alerted.go      the entities that have alerts
+//	crowd.go        the orders of large alerts, which cost the same at any number, and wait for all others
+//	finder.go       the orders of a listed entity
 //	delay.go        how long statuses take, and whether they fall behind
 //	probe.go        the same for a server that isn't the leader
 //	stats.go        Prometheus

@@ -16,7 +16,6 @@ import (
 	"weir/topology/assessment"
 	risk "weir/topology/outcome"
 	"weir/topology/retry"
-	"weir/topology/table"
 	"weir/views/verdict"
 )
 
@@ -27,11 +26,10 @@ const (
 	// maxBehind is how old the tables may be. In a longer backlog, an order may have shipped without weir knowing.
 	maxBehind = time.Minute
 
-	// A sweep judges all open orders again, because some changes touch no row: a list entry expires, or a rule gets
-	// another action.
-	sweepEvery   = 30 * time.Second
-	sweepPerTick = 100
-	maxOpen      = 500_000 // further orders are only judged when their rows or alerts change
+	// A sweep judges the held orders again, the less often the more of them there are. Nothing reports that a verdict
+	// has become complete, or that the alert on a later order has ended.
+	sweepEvery, sweepPerOrder = 30 * time.Second, 20 * time.Millisecond
+	sweepPerTick              = 100
 
 	firstRetry     = time.Second
 	maxOrderRetry  = 10 * time.Minute
@@ -42,6 +40,8 @@ const (
 
 // job is a change that a target needs.
 type job struct {
+	id      string
+	isMinor bool // see hint
 	action  assessment.Action
 	since   time.Time // when it became necessary
 	due     time.Time
@@ -58,10 +58,9 @@ type reconciler struct {
 	log    *slog.Logger
 	now    func() time.Time
 
-	rescan  bool
-	dirty   map[string]struct{} // the orders to judge
-	open    map[string]struct{} // the orders that may need a change some day
-	sweep   []string            // the rest of the current sweep
+	dirty   map[string]hint // the orders to judge
+	failed  map[string]hint // those that couldn't be read, until the next sweep
+	sweep   []string        // the rest of the current sweep
 	sweptAt time.Time
 	jobs    map[string]*job
 
@@ -74,45 +73,54 @@ type reconciler struct {
 
 func newReconciler(cfg *Config, t *scoped, l *ledger, stats *stats) *reconciler {
 	return &reconciler{cfg: cfg, target: t, ledger: l, stats: stats, log: cfg.Logger.With("target", t.label()),
-		now: time.Now, rescan: true, dirty: map[string]struct{}{}, open: map[string]struct{}{}, jobs: map[string]*job{},
+		now: time.Now, dirty: map[string]hint{}, failed: map[string]hint{}, jobs: map[string]*job{},
 		pauses: retry.Growing{First: firstRetry, Longest: maxTargetPause}}
 }
 
 // run reconciles until ctx ends or the ledger can't be written.
 func (r *reconciler) run(ctx context.Context) error {
-	changes, stop := r.cfg.Source.Watch()
+	next, stop := r.open()
 	defer stop()
 	defer r.stats.clear(r.target.label())
-	// During an attack, each new alert affects hundreds of orders. Resting leaves the CPU to the checkout.
+	// During an attack, hundreds of orders a second need a hold. Resting leaves the CPU to the checkout.
 	for retry.Pause(ctx, max(tickEvery, r.cfg.Budget.Spend(r.judgedFor))) {
 		r.judgedFor = 0
-		if err := r.tick(ctx, changes); err != nil {
+		if err := r.tick(ctx, next); err != nil {
 			return err
 		}
 	}
 	return ctx.Err()
 }
 
-func (r *reconciler) tick(ctx context.Context, changes func() Changes) error {
+// open starts the schedule, which works until stop is called.
+func (r *reconciler) open() (_ schedule, stop func()) {
+	if r.cfg.Recorder != nil {
+		return r.cfg.Recorder.follow()
+	}
+	take, stop := r.cfg.Source.Watch()
+	return poll(r.cfg.Source, take, r.holdFrom), stop
+}
+
+func (r *reconciler) tick(ctx context.Context, next schedule) error {
 	defer r.report()
 	if r.now().Sub(r.cfg.Source.CaughtUpAt()) > maxBehind {
 		return nil
 	}
 	began := r.now()
-	r.collect(ctx, changes())
-	for id := range r.dirty {
+	r.collect(ctx, next)
+	for id, h := range r.dirty {
 		delete(r.dirty, id)
-		if _, err := r.judge(ctx, id); err != nil {
+		if _, err := r.judge(ctx, id, h); err != nil {
 			return err
 		}
 	}
 	started := r.now()
 	r.judgedFor = started.Sub(began)
-	for _, id := range r.dueJobs() {
+	for _, j := range r.dueJobs() {
 		if now := r.now(); now.Before(r.pausedUntil) || now.Sub(started) > sendFor {
 			break
 		}
-		if err := r.deliver(ctx, id); err != nil {
+		if err := r.deliver(ctx, j); err != nil {
 			return err
 		}
 	}
@@ -136,82 +144,52 @@ func (r *reconciler) holdFrom() time.Time {
 }
 
 // collect finds the orders to judge in this tick.
-func (r *reconciler) collect(ctx context.Context, c Changes) {
-	if r.rescan = r.rescan || c.All; r.rescan {
-		from := r.holdFrom()
-		err := r.cfg.Source.EachOrder(ctx, func(id string, row *table.Order) {
-			if mayHold(row, from) && !r.skips(id, row) {
-				r.dirty[id] = struct{}{}
-			}
-		})
-		if r.rescan = err != nil; r.rescan {
-			r.warn(err)
-		}
-		for id := range r.ledger.states {
-			r.dirty[id] = struct{}{}
-		}
+func (r *reconciler) collect(ctx context.Context, next schedule) {
+	now := r.now()
+	if len(r.sweep) == 0 && now.Sub(r.sweptAt) >= max(sweepEvery, time.Duration(len(r.ledger.states))*sweepPerOrder) {
+		r.sweep, r.sweptAt = slices.AppendSeq(slices.Collect(maps.Keys(r.ledger.states)), maps.Keys(r.jobs)), now
+		maps.Copy(r.dirty, r.failed)
+		clear(r.failed)
 	}
-	for _, id := range c.Orders {
-		if row, err := r.cfg.Source.Order(id); err == nil && r.skips(id, row) {
-			continue
+	n := min(len(r.sweep), sweepPerTick)
+	for _, id := range r.sweep[:n] {
+		r.dirty[id] = r.hintOf(id)
+	}
+	r.sweep = r.sweep[n:]
+
+	hints, changed, err := next(ctx, now)
+	if err != nil {
+		r.warn(err)
+	}
+	for _, id := range changed {
+		j := r.jobs[id]
+		if j != nil || r.ledger.states[id].exists() {
+			r.dirty[id] = r.hintOf(id)
 		}
-		r.dirty[id] = struct{}{}
-		if j := r.jobs[id]; j != nil && j.waiting {
+		if j != nil && j.waiting {
 			j.due = time.Time{}
 			j.pauses.Reset()
 		}
 	}
-	for _, entity := range c.Entities {
-		ids, err := r.cfg.Source.Affected(entity)
-		if err != nil {
-			r.warn(err)
-		}
-		for _, id := range ids {
-			if _, isOpen := r.open[id]; isOpen || len(r.open) >= maxOpen {
-				r.dirty[id] = struct{}{}
-			}
+	for id, h := range hints {
+		if h.action == "" || r.jobs[id] != nil || r.ledger.states[id].needs(h.action, r.cfg.Hold) != "" {
+			r.dirty[id] = h
 		}
 	}
-	if c.Sweep {
-		r.sweptAt = time.Time{}
-	}
-	if len(r.sweep) == 0 && r.now().Sub(r.sweptAt) >= sweepEvery {
-		r.sweep, r.sweptAt = slices.Collect(maps.Keys(r.open)), r.now()
-	}
-	n := min(len(r.sweep), sweepPerTick)
-	for _, id := range r.sweep[:n] {
-		r.dirty[id] = struct{}{}
-	}
-	r.sweep = r.sweep[n:]
 }
 
-// screener is implemented by a Source that can rule out harmless orders from their rows, without a full verdict.
-type screener interface {
-	isHarmless(id string, row *table.Order, now time.Time) bool
-}
-
-// skips reports whether an order that is new or has changed needs no verdict now. If it is open, it still joins the
-// sweeps, which find the few that only a later order holds.
-func (r *reconciler) skips(id string, row *table.Order) bool {
-	source, ok := r.cfg.Source.(screener)
-	if !ok || r.jobs[id] != nil || r.ledger.states[id].exists() {
-		return false
-	}
-	holdable := row != nil && r.target.takes(id, row) && mayHold(row, r.holdFrom())
-	if holdable && !source.isHarmless(id, row, r.now()) {
-		return false
-	}
-	r.track(id, holdable)
-	return true
+// hintOf returns what is known about an order that no schedule has named.
+func (r *reconciler) hintOf(id string) hint {
+	j := r.jobs[id]
+	return hint{isMinor: j != nil && j.isMinor}
 }
 
 // judge updates an order's job, and returns the change that the target needs, if any.
-func (r *reconciler) judge(ctx context.Context, id string) (*change, error) {
+func (r *reconciler) judge(ctx context.Context, id string, h hint) (*change, error) {
 	now, s := r.now(), r.ledger.states[id]
 	row, err := r.cfg.Source.Order(id)
 	if err != nil {
-		r.warn(err)
-		r.track(id, true)
+		r.postpone(id, h, err)
 		return nil, nil
 	}
 	if s.exists() && row != nil && !r.target.owns(id, row) && !s.isExpired(now) { // another store's, so only forget it
@@ -225,14 +203,13 @@ func (r *reconciler) judge(ctx context.Context, id string) (*change, error) {
 		}
 	}
 	holdable := row != nil && r.target.takes(id, row) && mayHold(row, r.holdFrom())
-	r.track(id, holdable || s.exists())
 	if !holdable && (!s.mayBeHeld() || !isOpen(row)) {
 		delete(r.jobs, id)
 		return nil, nil
 	}
 	v, err := r.cfg.Source.Of(id, now)
 	if err != nil {
-		r.warn(err)
+		r.postpone(id, h, err)
 		return nil, nil
 	}
 	var action assessment.Action
@@ -253,8 +230,9 @@ func (r *reconciler) judge(ctx context.Context, id string) (*change, error) {
 		return nil, nil
 	}
 	if j := r.jobs[id]; j == nil || j.action != action {
-		r.jobs[id] = &job{action: action, since: now}
+		r.jobs[id] = &job{id: id, action: action, since: now}
 	}
+	r.jobs[id].isMinor = h.isMinor && !v.Paid
 	return &change{orderID: r.target.idInShop(id, row), row: row, placed: placedAt(row), action: action,
 		score: v.Score, status: v.RiskStatus, reasons: v.Reasons}, nil
 }
@@ -284,36 +262,42 @@ func (r *reconciler) isStillSuspect(s state, v *verdict.Verdict) bool {
 	return counts || err != nil
 }
 
-// track adds an order to the sweeps, or removes it.
-func (r *reconciler) track(id string, open bool) {
-	if !open {
-		delete(r.open, id)
-	} else if len(r.open) < maxOpen || r.ledger.states[id].exists() {
-		r.open[id] = struct{}{}
+// postpone leaves an order whose verdict can't be read to the next sweep.
+func (r *reconciler) postpone(id string, h hint, err error) {
+	if r.warn(err); len(r.failed) < maxRecorded {
+		r.failed[id] = h
 	}
 }
 
-// dueJobs returns the orders to send now, those that have never been tried first.
-func (r *reconciler) dueJobs() (ids []string) {
+// dueJobs returns the jobs to send now. Minor ones come last, and those that have never been tried come first.
+func (r *reconciler) dueJobs() (due []*job) {
+	if r.now().Before(r.pausedUntil) {
+		return nil
+	}
 	now, caughtUpAt := r.now(), r.cfg.Source.CaughtUpAt()
-	for id, j := range r.jobs {
+	for _, j := range r.jobs {
 		// A release waits until the stream has judged everything that was sent before the order looked clean. Otherwise
 		// a finding that is on its way between two groups, or a new leader's older tables, could release a fraud.
 		if !j.due.After(now) && (j.action != assessment.Approve || caughtUpAt.After(j.since)) {
-			ids = append(ids, id)
+			due = append(due, j)
 		}
 	}
-	slices.SortFunc(ids, func(a, b string) int {
-		x, y := r.jobs[a], r.jobs[b]
-		return cmp.Or(x.due.Compare(y.due), x.since.Compare(y.since), cmp.Compare(a, b))
+	slices.SortFunc(due, func(x, y *job) int {
+		switch {
+		case x.isMinor == y.isMinor:
+			return cmp.Or(x.due.Compare(y.due), x.since.Compare(y.since), cmp.Compare(x.id, y.id))
+		case x.isMinor:
+			return 1
+		}
+		return -1
 	})
-	return ids
+	return due
 }
 
 // deliver sends an order's change, unless the order no longer needs it.
-func (r *reconciler) deliver(ctx context.Context, id string) error {
-	j := r.jobs[id]
-	c, err := r.judge(ctx, id)
+func (r *reconciler) deliver(ctx context.Context, j *job) error {
+	id := j.id
+	c, err := r.judge(ctx, id, r.hintOf(id))
 	if c == nil || r.jobs[id] != j {
 		return err
 	}

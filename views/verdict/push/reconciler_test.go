@@ -43,6 +43,7 @@ type world struct {
 	sent    []*change
 	cfg     Config
 	r       *reconciler
+	next    schedule
 }
 
 func newWorld(t *testing.T) *world {
@@ -70,13 +71,14 @@ func (w *world) restart() {
 	w.cfg.Registry = prometheus.NewRegistry()
 	w.r = newReconciler(&w.cfg, &scoped{Target: w}, l, newStats(w.cfg.Registry, w.cfg.Targets))
 	w.r.now = func() time.Time { return w.now }
+	w.next, _ = w.r.open()
 }
 
 // run lets time pass, with a tick every second.
 func (w *world) run(d time.Duration) {
 	for end := w.now.Add(d); w.now.Before(end); {
 		w.now = w.now.Add(time.Second)
-		if w.r.tick(w.Context(), w.take) != nil {
+		if w.r.tick(w.Context(), w.next) != nil {
 			w.restart()
 		}
 	}
@@ -239,8 +241,8 @@ func TestSomeOrdersAreNeverHeld(t *testing.T) {
 	w.now = w.now.Add(w.cfg.Within)
 	w.judge("too-old", block)
 	w.expect(time.Minute, "")
-	if len(w.r.open) > 0 {
-		t.Errorf("still sweeping %v", w.r.open)
+	if w.run(sweepEvery); len(w.r.sweep)+len(w.r.jobs)+len(w.r.failed)+len(w.r.ledger.states) > 0 {
+		t.Errorf("still sweeping: %+v", w.r)
 	}
 }
 
@@ -426,30 +428,63 @@ func TestTheShopEndsUpWithTheVerdicts(t *testing.T) {
 	}
 }
 
-// screenedWorld counts its verdicts, and calls every order harmless but "suspect".
-type screenedWorld struct {
+// countedWorld counts its verdicts.
+type countedWorld struct {
 	*world
 	judged int
 }
 
-func (w *screenedWorld) Of(id string, now time.Time) (*verdict.Verdict, error) {
+func (w *countedWorld) Of(id string, now time.Time) (*verdict.Verdict, error) {
 	w.judged++
 	return w.world.Of(id, now)
 }
 
-func (*screenedWorld) isHarmless(id string, _ *table.Order, _ time.Time) bool { return id != "suspect" }
+// followHints replaces the world's schedule with one that passes on the returned map, as a Recorder would.
+func (w *world) followHints() map[string]hint {
+	hints := map[string]hint{}
+	w.next = func(context.Context, time.Time) (map[string]hint, []string, error) {
+		defer clear(hints)
+		return maps.Clone(hints), w.take().Orders, nil
+	}
+	return hints
+}
 
-func TestHarmlessOrdersAreLeftToTheSweeps(t *testing.T) {
-	w := &screenedWorld{world: newWorld(t)}
+func TestHoldsJudgeOnlyWhatTheyHoldOrAreToldToHold(t *testing.T) {
+	w := &countedWorld{world: newWorld(t)}
 	w.cfg.Source = w
-	w.run(time.Second)
-	w.place("earlier", review)
-	if w.expect(time.Second, ""); w.judged != 0 {
-		t.Errorf("a harmless order got %d verdicts", w.judged)
+	hints := w.followHints()
+	w.place("harmless", approve)
+	w.place("allowed", approve)
+	hints["allowed"] = hint{action: approve}
+	if w.expect(2*sweepEvery, ""); w.judged != 0 {
+		t.Errorf("harmless orders got %d verdicts", w.judged)
 	}
 	w.place("suspect", block)
+	hints["suspect"] = hint{action: block}
 	w.expect(time.Second, "suspect block 1")
-	w.expect(sweepEvery, "earlier review 1")
-	w.verdicts["earlier"], w.changes.Orders = approve, []string{"earlier"}
-	w.expect(2*time.Second, "earlier approve 2") // a held order is never skipped
+	w.verdicts["suspect"] = approve
+	w.expect(sweepEvery+2*time.Second, "suspect approve 2")
+}
+
+func TestHoldsOfOtherOrdersGoBeforeThoseOfARing(t *testing.T) {
+	w := newWorld(t)
+	w.respond = func(*change) result { return result{outcome: delivered, pause: time.Second} }
+	hints := w.followHints()
+	for _, id := range []string{"ring-1", "ring-2", "ring-3"} {
+		w.place(id, block)
+		hints[id] = hint{action: block, isMinor: true}
+	}
+	w.expect(time.Second, "ring-1 block 1")
+	w.place("z", review)
+	hints["z"] = hint{action: review}
+	w.expect(3*time.Second, "z review 1, ring-2 block 1, ring-3 block 1")
+}
+
+func TestAnOrderThatCouldNotBeJudgedIsTriedAgain(t *testing.T) {
+	w := newWorld(t)
+	w.place("a", "")
+	w.followHints()["a"] = hint{action: block}
+	w.expect(time.Second, "")
+	w.verdicts["a"] = block
+	w.expect(sweepEvery+time.Second, "a block 1")
 }

@@ -22,6 +22,7 @@ import (
 	"weir/topology/sim/lines"
 	"weir/topology/table"
 	"weir/views/decide"
+	"weir/views/links"
 	"weir/views/simulation"
 	"weir/views/verdict"
 )
@@ -50,7 +51,11 @@ type recordedShop struct {
 	rows    map[[2]string]string // by group and key, as last reported to the recording
 	changed map[string]bool      // orders that it hasn't taken yet
 	touched map[string]bool      // orders whose rows or hits have changed
-	reads   int
+	reads   int                  // of single orders by the recording
+	scanned int                  // orders
+	holds   *follower
+
+	isInBacklog bool
 }
 
 func newRecordedShop(t *testing.T) *recordedShop {
@@ -60,7 +65,7 @@ func newRecordedShop(t *testing.T) *recordedShop {
 	stored := new(lists.Table)
 	s.judge = &verdict.Judge{Rows: s, Rules: rule.NewCurrent(ruletest.Compile(t, recordedRules)), Lists: stored,
 		Listed: stored.Lookup, Thresholds: decide.DefaultThresholds(), Within: 24 * time.Hour,
-		Answers: func(id string) ([]assessment.Record, bool) { return s.answers[id], true }}
+		Answers: func(id string) ([]assessment.Record, bool) { return s.answers[id], true }, AskedWith: s.askedWith}
 	none, err := metric.Compile(nil)
 	s.must(err)
 	parsers := map[string]*event.Parser{}
@@ -74,6 +79,8 @@ func newRecordedShop(t *testing.T) *recordedShop {
 	s.must(err)
 	recorder := &Recorder{cfg: RecorderConfig{Judge: s.judge}, delays: newDelays()}
 	recorder.watchLists(stored)
+	s.holds = &follower{hints: map[string]hint{}}
+	recorder.followers.Store(s.holds, nil)
 	s.r = newRecording(recorder, s)
 	return s
 }
@@ -121,7 +128,8 @@ func (s *recordedShop) record() {
 	s.Helper()
 	for range 100 {
 		time.Sleep(tickEvery)
-		if !s.r.collect(time.Now()) && !s.r.needsScan && len(s.r.pending) == 0 {
+		s.r.finder.find(s.Context())
+		if !s.r.collect(time.Now()) && !s.r.needsScan && len(s.r.pending)+len(s.r.finder.asked) == 0 {
 			return
 		}
 		s.must(s.r.handleNews())
@@ -159,10 +167,32 @@ func (s *recordedShop) Page(_ context.Context, _ derived.Key, fn func(derived.Ke
 	for id := range s.cluster.Rows(topology.GroupOrders) {
 		if !logic.IsReserved(id) {
 			row, _ := s.Order(id)
+			s.scanned++
 			s.must(fn(derived.Key{ID: id}, row))
 		}
 	}
 	return derived.Key{}, nil
+}
+
+func (s *recordedShop) openLinks(context.Context) (func(string) ([]string, error), error) {
+	index := new(links.Index)
+	for id := range s.cluster.Rows(topology.GroupOrders) {
+		if !logic.IsReserved(id) {
+			row, _ := s.Order(id)
+			index.Put(id, row)
+		}
+	}
+	return func(entity string) ([]string, error) { return s.r.ordersOf(index, entity) }, nil
+}
+
+func (s *recordedShop) askedWith(entity string, _ time.Time) (ids []string, complete bool) {
+	for id, answers := range s.answers {
+		hasIt := func(a assessment.Record) bool { return slices.Contains(a.Asked.Entities, entity) }
+		if slices.ContainsFunc(answers, hasIt) {
+			ids = append(ids, id)
+		}
+	}
+	return ids, true
 }
 
 func (s *recordedShop) Take(_ time.Time, fn func(string, *table.Order)) ([]string, bool) {
@@ -176,6 +206,6 @@ func (s *recordedShop) Take(_ time.Time, fn func(string, *table.Order)) ([]strin
 
 func (s *recordedShop) HasAny() bool                    { return len(s.changed) > 0 }
 func (*recordedShop) TakesStatuses(int32) (bool, error) { return true, nil }
-func (*recordedShop) hasBacklog() bool                  { return false }
+func (s *recordedShop) hasBacklog() bool                { return s.isInBacklog }
 func (*recordedShop) caughtUpAt() time.Time             { return time.Now() }
 func (*recordedShop) writtenAt(bool) time.Time          { return time.Time{} }

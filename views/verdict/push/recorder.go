@@ -15,6 +15,7 @@ import (
 
 	"weir/internal/figures/derived"
 	"weir/internal/fraud/marks"
+	"weir/internal/support/tasks"
 	"weir/topology/client"
 	"weir/topology/lists"
 	"weir/topology/retry"
@@ -41,14 +42,17 @@ type RecorderConfig struct {
 
 // Recorder writes each change of an order's risk status into the order's row. The rows are its only lasting state.
 //
-// Unlike a reconciler, it runs in every shop, so it can't afford a verdict on each open order. It judges only those
-// that an alert, a list, an answer or a report says something about.
+// It runs in every shop, so it can't afford a verdict on each open order. It judges only those that an alert, a list,
+// an answer or a report says something about. The holds follow its verdicts, so they need no schedule of their own.
 type Recorder struct {
 	cfg                  RecorderConfig
 	alerted              alerted
-	allowed              sync.Map   // entities that have an allow entry
-	answered, matched    views.Feed // orders
-	listed, decided, hit views.Feed // entities
+	allowed              sync.Map    // entities that have an allow entry
+	answered, matched    views.Feed  // orders
+	listed, decided, hit views.Feed  // entities
+	grown                views.Feed  // entities with a large alert, instead of hit
+	followers            sync.Map    // of *follower
+	mustScan             atomic.Bool // a follower lacks verdicts
 	producer             *kgo.Client
 	dueAt                atomic.Pointer[time.Time] // when it will count as behind; nil unless it leads
 	delays               prometheus.Histogram
@@ -89,6 +93,9 @@ func (r *Recorder) noteAlerts(entity string, c *table.Case) {
 	switch hasAny, hasChanged := r.alerted.put(entity, c); {
 	case hasChanged:
 		r.decided.Note(entity)
+	case hasLargeAlert(c):
+		r.grown.Note(entity)
+		return
 	case hasAny:
 		r.hit.Note(entity)
 	}
@@ -105,51 +112,85 @@ func (r *Recorder) noteAlerts(entity string, c *table.Case) {
 	}
 }
 
-// isReady reports whether the server knows enough. In a long backlog, an order may have shipped without weir knowing.
-func (r *Recorder) isReady() bool {
+// canJudge reports whether the tables are recent. In a long backlog, an order may have shipped without weir knowing.
+func (r *Recorder) canJudge() bool {
 	if time.Since(caughtUpAt(r.cfg.Views)) > maxBehind {
 		return false
-	}
-	if answers := r.cfg.Judge.Answers; answers != nil {
-		if _, complete := answers("weir-test"); !complete {
-			return false
-		}
 	}
 	_, _, err := r.cfg.Views.Alerts.Find("") // fails until noteAlerts has seen them all
 	return err == nil
 }
 
+// isReady reports whether the server knows enough to store a status. Holds don't wait for missing answers.
+func (r *Recorder) isReady() bool {
+	if answers := r.cfg.Judge.Answers; answers != nil {
+		if _, complete := answers("weir-test"); !complete {
+			return false
+		}
+	}
+	return r.canJudge()
+}
+
+// hasWork reports whether the server can record statuses, or give verdicts to its holds.
+func (r *Recorder) hasWork() bool {
+	return r.cfg.Leads() && r.isReady() || r.isFollowed() && r.canJudge()
+}
+
 // Run records until ctx ends.
 func (r *Recorder) Run(ctx context.Context) error {
 	for retry.Pause(ctx, tickEvery) {
-		for _, f := range []*views.Feed{&r.answered, &r.matched, &r.listed, &r.decided, &r.hit} {
+		for _, f := range []*views.Feed{&r.answered, &r.matched, &r.listed, &r.decided, &r.hit, &r.grown} {
 			f.Take() // a term starts with a scan
 		}
-		if r.cfg.Leads() && r.isReady() {
-			r.lead(ctx)
+		if !r.hasWork() {
+			continue
+		}
+		if err := r.serve(ctx); err != nil {
+			return err
 		}
 	}
 	return nil
 }
 
-// lead records while this server is elected.
-func (r *Recorder) lead(ctx context.Context) {
+// serve runs a term. It ends when this server is elected or replaced, or when only its holds needed it, and have ended.
+func (r *Recorder) serve(ctx context.Context) error {
 	changed, stop := r.cfg.Views.Orders.Changed()
 	defer stop()
 	defer r.disconnect()
-	t := newRecording(r, viewTables{r.cfg.Views.Orders, changed, r.cfg.Views})
-	budget := r.cfg.Views.Derived.Budget
+	if r.isFollowed() {
+		r.mustScan.Store(true)
+	}
+	t := newRecording(r, viewTables{r.cfg.Views.Orders, changed, r})
+	t.isElected = r.cfg.Leads()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	return tasks.Together(ctx, func(ctx context.Context) error {
+		defer cancel()
+		t.run(ctx)
+		return nil
+	}, func(ctx context.Context) error {
+		for retry.Pause(ctx, tickEvery) {
+			t.finder.find(ctx)
+		}
+		return nil
+	})
+}
+
+// run works in rounds until the term ends.
+func (t *recording) run(ctx context.Context) {
+	budget := t.cfg.Views.Derived.Budget
+	goesOn := func() bool { return t.cfg.Leads() == t.isElected && (t.isElected || t.isFollowed()) }
 	var routineAt time.Time
-	for pause := time.Duration(0); retry.Pause(ctx, pause) && r.cfg.Leads(); pause = tickEvery {
+	for pause := time.Duration(0); retry.Pause(ctx, pause) && goesOn(); pause = tickEvery {
 		began := time.Now()
 		t.noteDelay(began)
-		if !t.collect(began) || !r.isReady() {
+		if !t.collect(began) || !t.hasWork() {
 			continue
 		}
 		t.warn(t.handleNews())
 		budget.Spend(time.Since(began)) // other tasks rest for it
 		t.flush(ctx)
-		if began = time.Now(); began.After(routineAt) {
+		if began = time.Now(); began.After(routineAt) || t.hurries {
 			t.warn(t.handleRoutine(ctx))
 			routineAt = time.Now().Add(budget.Spend(time.Since(began)))
 			t.flush(ctx)
@@ -157,34 +198,34 @@ func (r *Recorder) lead(ctx context.Context) {
 	}
 }
 
-// flush sends the batch. Its orders stay pending until their rows have the change.
+// flush sends the batch, if this server may store statuses. Its orders stay pending until their rows have the change.
 func (t *recording) flush(ctx context.Context) {
-	if len(t.batch) > 0 {
+	if len(t.batch) > 0 && t.isElected && t.isReady() {
 		t.warn(t.send(ctx, t.batch))
-		t.batch = nil
 	}
+	t.batch = nil
 }
 
 // viewTables implements recordedTables.
 type viewTables struct {
 	*views.Orders
 	*views.ChangedOrders
-	all *views.Views
+	*Recorder
 }
 
 func (t viewTables) Page(ctx context.Context, from derived.Key, fn func(derived.Key, *table.Order) error,
 ) (derived.Key, error) {
-	return t.all.Derived.Orders.Page(ctx, from, fn)
+	return t.cfg.Views.Derived.Orders.Page(ctx, from, fn)
 }
 
-func (t viewTables) hasBacklog() bool      { return t.all.Derived.Budget.Backlog() }
-func (t viewTables) caughtUpAt() time.Time { return caughtUpAt(t.all) }
+func (t viewTables) hasBacklog() bool      { return t.cfg.Views.Derived.Budget.Backlog() }
+func (t viewTables) caughtUpAt() time.Time { return caughtUpAt(t.cfg.Views) }
 
 func (t viewTables) writtenAt(alerts bool) time.Time {
 	if alerts {
-		return t.all.Alerts.Progress().AsOf
+		return t.cfg.Views.Alerts.Progress().AsOf
 	}
-	return t.all.Orders.Progress().AsOf
+	return t.cfg.Views.Orders.Progress().AsOf
 }
 
 func (r *Recorder) send(ctx context.Context, records []*kgo.Record) (err error) {

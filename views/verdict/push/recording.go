@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -16,9 +14,6 @@ import (
 	"weir/internal/figures/derived"
 	"weir/internal/fraud/marks"
 	"weir/internal/fraud/unjudged"
-	"weir/processors/orders"
-	"weir/topology/assessment"
-	risk "weir/topology/outcome"
 	"weir/topology/rule"
 	"weir/topology/table"
 	"weir/views"
@@ -35,9 +30,8 @@ const (
 	maxScanPause                 = unjudged.LongBacklog / 3 // so that the pause alone never counts as falling behind
 	// Watched orders are judged again for reasons that expire, the less often the more of them there are.
 	minRecheck, recheckPerOrder = time.Minute, 2 * time.Second
-	// For an entity with this many orders, a new hit only affects those that changed shortly before it, or later.
-	largeAlert, recently = 50, 5 * time.Second
-	maxRecorded          = 100_000 // keys in each of a recording's maps; a scan finds the others
+	expireEvery                 = 10 * time.Second // how often they are searched for list entries that have expired
+	maxRecorded                 = 100_000          // keys in each of a recording's maps; a scan finds the others
 )
 
 // queue has orders or entities, each with the time of the news that put it there, or zero if there was none.
@@ -77,6 +71,9 @@ type recordedTables interface {
 	HasAny() bool
 	Take(deadline time.Time, fn func(id string, row *table.Order)) (unread []string, all bool)
 
+	// openLinks is that of finder.open.
+	openLinks(ctx context.Context) (func(entity string) ([]string, error), error)
+
 	hasBacklog() bool
 	caughtUpAt() time.Time
 	// writtenAt returns when the newest row of orders, or of alerts, was written. It is zero if that is unknown.
@@ -86,7 +83,10 @@ type recordedTables interface {
 // recording is the state of a Recorder's term.
 type recording struct {
 	*Recorder
-	tables recordedTables
+	tables    recordedTables
+	isElected bool // otherwise it stores nothing, and only works for the holds
+	crowd     *crowd
+	finder    *finder
 
 	// News, which each round handles first.
 	urgent, suspect   queue // orders to judge
@@ -95,22 +95,25 @@ type recording struct {
 	answers           queue // orders that have a new answer
 	// Routine work, which rarely changes a status, so it runs only within the budget.
 	hits    queue // entities whose alerts only have more hits
+	causes  queue // orders that may now hold earlier ones
 	routine queue // orders to judge
 
-	watched map[string]time.Time // orders to judge again, and when their rows last changed
+	watched map[string]time.Time // orders to judge again, and when a list entry of theirs expires, if one does
 	judged  *idFilter            // once a scan has ended, a harmless answer can only affect these
 	fresh   map[string]bool      // orders judged since the last entity was queued; the queued entities skip them
 	pending map[string]unrecorded
 	batch   []*kgo.Record
 	rules   *rule.Set
 
-	needsScan, isScanning, hasScanned bool
-	cursor                            derived.Key
-	scannedFor                        time.Duration
-	scanAt, recheckedAt, warnedAt     time.Time
-	collectedAt, testedAt             time.Time
-	drainedAt, sendingSince           time.Time
-	scanNewsAt, nextScanNewsAt        time.Time // the oldest news that waits for the running scan, and for the next
+	needsScan, isScanning, hasScanned        bool
+	hurries                                  bool // the holds wait for the scan, so it doesn't rest
+	hasPlainEmails                           bool // an order has an email address for its hash, which links can't find
+	cursor                                   derived.Key
+	scannedFor                               time.Duration
+	scanAt, recheckedAt, warnedAt, expiredAt time.Time
+	collectedAt, testedAt                    time.Time
+	drainedAt, sendingSince                  time.Time
+	scanNewsAt, nextScanNewsAt               time.Time // the oldest news that waits for the running scan, and for the next
 }
 
 func newRecording(r *Recorder, tables recordedTables) *recording {
@@ -118,18 +121,19 @@ func newRecording(r *Recorder, tables recordedTables) *recording {
 	return &recording{Recorder: r, tables: tables, needsScan: true, urgent: queue{}, suspect: queue{},
 		entities: queue{}, entries: queue{}, unread: queue{}, answers: queue{}, hits: queue{}, routine: queue{},
 		watched: map[string]time.Time{}, judged: new(idFilter), pending: map[string]unrecorded{},
-		fresh: map[string]bool{}, collectedAt: now, testedAt: now}
+		fresh: map[string]bool{}, collectedAt: now, testedAt: now, causes: queue{}, isElected: true, crowd: newCrowd(),
+		finder: &finder{open: tables.openLinks, asked: queue{}}}
 }
 
 func (t *recording) news() []queue {
-	return []queue{t.urgent, t.suspect, t.entities, t.entries, t.unread, t.answers}
+	return []queue{t.urgent, t.suspect, t.entities, t.entries, t.unread, t.answers, t.crowd.grown, t.crowd.waiting}
 }
 
 func (t *recording) hasNews() bool {
 	return slices.ContainsFunc(t.news(), func(q queue) bool { return len(q) > 0 })
 }
 
-func (t *recording) hasRoutine() bool { return len(t.hits)+len(t.routine) > 0 }
+func (t *recording) hasRoutine() bool { return len(t.hits)+len(t.causes)+len(t.routine) > 0 }
 
 // requestScan asks for a scan, because this round has news whose orders it can't list.
 func (t *recording) requestScan() {
@@ -174,19 +178,7 @@ func (t *recording) collect(now time.Time) bool {
 	since := t.collectedAt
 	t.collectedAt = now
 	t.add(t.answers, since, t.take(&t.answered)...)
-	for _, entity := range t.take(&t.listed) {
-		_, isSpare := marks.SparedOrder(entity)
-		if _, isMark := marks.OrderOf(entity); isMark || isSpare { // its label changes the order's row
-			continue
-		}
-		t.add(t.entries, since, entity)
-		clear(t.fresh)
-		if id, ok := strings.CutPrefix(entity, table.OrderEntity("")); ok {
-			t.add(t.urgent, since, id)
-		} else { // an entity's row has only the orders that some feature needs
-			t.requestScan()
-		}
-	}
+	t.collectEntries(since)
 	t.collectAlerts(since)
 	for id, p := range t.pending {
 		if !now.Before(p.due) {
@@ -196,12 +188,13 @@ func (t *recording) collect(now time.Time) bool {
 	if rules := t.cfg.Judge.Rules.Load(); rules != t.rules {
 		t.rules, t.needsScan = rules, true
 	}
-	if now.Sub(t.recheckedAt) >= max(minRecheck, time.Duration(len(t.watched))*recheckPerOrder) {
-		t.recheckedAt = now
-		t.add(t.routine, time.Time{}, slices.Collect(maps.Keys(t.watched))...)
-		clear(t.watched)
+	t.collectRechecks(now)
+	t.hurries = t.hurries && (t.isScanning || len(t.routine) > 0)
+	mustScan := t.mustScan.Swap(false)
+	if mustScan {
+		t.hurries, t.cursor, t.nextScanNewsAt = true, derived.Key{}, cmp.Or(t.scanNewsAt, t.nextScanNewsAt)
 	}
-	if t.needsScan && !t.isScanning && !now.Before(t.scanAt) && !t.tables.hasBacklog() {
+	if mustScan || t.needsScan && !t.isScanning && !now.Before(t.scanAt) && !t.tables.hasBacklog() {
 		t.needsScan, t.isScanning, t.scannedFor = false, true, 0
 		t.scanNewsAt, t.nextScanNewsAt = t.nextScanNewsAt, time.Time{}
 	}
@@ -212,10 +205,56 @@ func (t *recording) collect(now time.Time) bool {
 	return hasChanged || t.isScanning || t.hasNews() || t.hasRoutine()
 }
 
+// collectEntries turns changed list entries into work. An entity's row has only the orders that some feature needs, so
+// the finder has to name the others, or else a scan.
+func (t *recording) collectEntries(since time.Time) {
+	for _, entity := range t.take(&t.listed) {
+		_, isSpare := marks.SparedOrder(entity)
+		if _, isMark := marks.OrderOf(entity); isMark || isSpare { // its label changes the order's row
+			continue
+		}
+		t.add(t.entries, since, entity)
+		clear(t.fresh)
+		switch kind, value, _ := strings.Cut(entity, ":"); {
+		case kind == "order":
+			t.add(t.urgent, since, value)
+		case kind == "text": // only rules' conditions read it
+		case isLinked(entity) && (kind != "email" || !t.hasPlainEmails):
+			t.finder.ask(entity, since)
+		default:
+			t.requestScan()
+		}
+	}
+	for _, found := range t.finder.take() {
+		t.crowd.join(found.ids)
+		if t.add(t.unread, found.newsAt, found.ids...); !found.isComplete {
+			t.needsScan, t.nextScanNewsAt = true, cmp.Or(t.nextScanNewsAt, found.newsAt)
+		}
+	}
+}
+
+// collectRechecks queues the orders whose verdict may have changed without any news.
+func (t *recording) collectRechecks(now time.Time) {
+	t.add(t.routine, time.Time{}, t.crowd.takeDoubtful(now)...)
+	isDue := now.Sub(t.recheckedAt) >= max(minRecheck, time.Duration(len(t.watched))*recheckPerOrder)
+	if isDue {
+		t.recheckedAt = now
+	} else if now.Sub(t.expiredAt) < expireEvery {
+		return
+	}
+	t.expiredAt = now
+	for id, expiry := range t.watched {
+		if isDue || !expiry.IsZero() && !now.Before(expiry) {
+			t.add(t.routine, time.Time{}, id)
+			delete(t.watched, id)
+		}
+	}
+}
+
 func (t *recording) collectAlerts(since time.Time) {
-	decided, hit := t.take(&t.decided), t.take(&t.hit)
+	decided, hit, grown := t.take(&t.decided), t.take(&t.hit), t.take(&t.grown)
 	matched, _ := t.matched.Take() // only a shortcut: their entities lead to them too
-	if len(decided)+len(hit)+len(matched) == 0 {
+	if len(decided)+len(hit)+len(grown)+len(matched) == 0 {
 		return
 	}
 	since = t.newsTime(since, true)
@@ -223,6 +262,7 @@ func (t *recording) collectAlerts(since time.Time) {
 		clear(t.fresh)
 	}
 	t.add(t.hits, since, hit...)
+	t.add(t.crowd.grown, since, grown...)
 	for _, id := range matched {
 		if t.isWatched(id) { // the new hit is probably on another order
 			t.add(t.routine, since, id)
@@ -253,32 +293,47 @@ func (t *recording) testChanged() {
 
 // test queues an order whose row or answers have changed, if it needs a verdict.
 func (t *recording) test(id string, row *table.Order, newsAt, now time.Time) {
-	_, isPending := t.pending[id]
-	isWatched := t.isWatched(id)
-	if isWatched {
-		t.watched[id] = now
-	}
-	if isPending {
+	if _, isPending := t.pending[id]; isPending {
 		t.add(t.urgent, newsAt, id)
-	} else if isWatched || t.cfg.Judge.MayChangeStatus(id, row, t.alerted.has, now) {
+	} else if t.mayChangeStatus(id, row, now) || t.isWatched(id) {
 		t.add(t.suspect, newsAt, id)
 	}
+}
+
+// mayChangeStatus reports whether an order is worth a verdict. It also notes what the row says about later work.
+func (t *recording) mayChangeStatus(id string, row *table.Order, now time.Time) bool {
+	isPlain := func(e *table.Entry) bool { return strings.Contains(e.EmailHash, "@") }
+	t.hasPlainEmails = t.hasPlainEmails || strings.Contains(row.GetEmailHash(), "@") ||
+		slices.ContainsFunc(row.GetEntries(), isPlain)
+	hasAlerts := false
+	return t.cfg.Judge.MayChangeStatus(id, row, func(entity string) bool {
+		sum := t.alerted.sumOf(entity)
+		if hasAlerts = hasAlerts || sum != 0; isLarge(sum) {
+			t.crowd.members.add(id)
+		}
+		return isLarge(sum) // after a small alert, go on looking for a large one
+	}, now) || hasAlerts
 }
 
 // handleNews handles as much news as time allows. Each kind gets a share of the time, so that none starves.
 func (t *recording) handleNews() error {
 	t.testChanged()
 	share := shareOf(time.Now().Add(newsFor))
-	return errors.Join(drain(t.entities, share(4), t.expandBy(t.cfg.Judge.Affected)),
+	return errors.Join(drain(t.entities, share(4), t.expandDecided), drain(t.crowd.grown, share(6), t.expandGrown),
 		drain(t.entries, share(6), t.expandBy(t.cfg.Judge.AffectedByEntries)),
 		drain(t.answers, share(4), t.testAnswers), drain(t.unread, share(3), t.read),
-		drain(t.urgent, share(2), t.judge), drain(t.suspect, share(1), t.judge))
+		drain(t.urgent, share(2), t.judgeUnlessCrowd), drain(t.suspect, share(2), t.judgeUnlessCrowd),
+		drain(t.crowd.waiting, share(1), t.judge))
 }
 
 // handleRoutine is like handleNews, for the other work.
 func (t *recording) handleRoutine(ctx context.Context) error {
 	share := shareOf(time.Now().Add(routineFor))
-	err := errors.Join(drain(t.hits, share(3), t.expandHits), drain(t.routine, share(1), t.judge))
+	if t.hurries {
+		share = shareOf(time.Now().Add(newsFor))
+	}
+	err := errors.Join(drain(t.hits, share(3), t.expandHits), t.expandCauses(share(3)),
+		drain(t.routine, share(1), t.judge))
 	if len(t.routine) < maxRecorded/2 {
 		err = errors.Join(err, t.scan(ctx, share(1)))
 	}
@@ -309,6 +364,7 @@ func drain(keys queue, deadline time.Time, handle func(key string, newsAt time.T
 func (t *recording) expandBy(affected func(entity string) ([]string, error)) func(string, time.Time) error {
 	return func(entity string, newsAt time.Time) error {
 		ids, err := affected(entity)
+		t.crowd.join(ids)
 		t.add(t.suspect, newsAt, slices.DeleteFunc(ids, func(id string) bool { return t.fresh[id] })...)
 		return err
 	}
@@ -316,14 +372,43 @@ func (t *recording) expandBy(affected func(entity string) ([]string, error)) fun
 
 func (t *recording) expandHits(entity string, newsAt time.Time) error {
 	affected, err := t.cfg.Judge.Affected(entity)
-	if len(affected) > largeAlert {
-		hitAt := cmp.Or(newsAt, time.Now())
-		affected = slices.DeleteFunc(affected, func(id string) bool {
-			return t.isWatched(id) && hitAt.Sub(t.watched[id]) > recently
-		})
-	}
 	t.add(t.routine, newsAt, affected...)
 	return err
+}
+
+// expandCauses queues the earlier orders that the causes may hold. It takes many causes at once, because they may share
+// a card. The earlier orders of a large alert's entity are a crowd's, so they already have a status or are doubtful.
+func (t *recording) expandCauses(deadline time.Time) error {
+	const atOnce = 64
+	for len(t.causes) > 0 {
+		var ids []string
+		var newsAt time.Time
+		for id, at := range t.causes {
+			if ids, newsAt = append(ids, id), cmp.Or(newsAt, at); len(ids) == atOnce {
+				break
+			}
+		}
+		earlier, err := t.cfg.Judge.Earlier(ids, func(payer string) bool {
+			skips := isLarge(t.alerted.sumOf(payer))
+			t.crowd.hasDoubts = t.crowd.hasDoubts || skips
+			return skips
+		})
+		if errors.As(err, new(*query.NotReadyError)) {
+			break
+		}
+		for _, id := range earlier {
+			if _, isDoubtful := t.crowd.doubtful[id]; isDoubtful || !t.crowd.members.mayHave(id) {
+				t.add(t.routine, newsAt, id)
+			}
+		}
+		for _, id := range ids {
+			delete(t.causes, id)
+		}
+		if err != nil || time.Now().After(deadline) {
+			return err
+		}
+	}
+	return nil
 }
 
 // testAnswers queues an order for reading, unless its new answer is harmless and it has never been judged.
@@ -347,7 +432,7 @@ func (t *recording) scan(ctx context.Context, deadline time.Time) error {
 	for t.isScanning {
 		began := time.Now()
 		next, err := t.tables.Page(ctx, t.cursor, func(key derived.Key, row *table.Order) error {
-			if t.cfg.Judge.MayChangeStatus(key.ID, row, t.alerted.has, began) {
+			if t.mayChangeStatus(key.ID, row, began) {
 				t.add(t.routine, t.scanNewsAt, key.ID)
 				t.scannedFor += timePerVerdict
 			}
@@ -366,69 +451,6 @@ func (t *recording) scan(ctx context.Context, deadline time.Time) error {
 		}
 	}
 	return nil
-}
-
-// judge adds the change that an order's row lacks to the batch.
-func (t *recording) judge(id string, newsAt time.Time) error {
-	now, p := time.Now(), t.pending[id]
-	delete(t.pending, id)
-	t.judged.add(id)
-	row, partition, err := t.tables.Get(id)
-	if len(row.GetEntries()) == 0 || err != nil {
-		return err
-	}
-	v, c, err := t.cfg.Judge.StatusOnly(id, row, now)
-	if err != nil {
-		return err
-	}
-	for _, q := range []queue{t.urgent, t.suspect, t.routine} { // this verdict serves them all
-		newsAt = cmp.Or(newsAt, q[id])
-		delete(q, id)
-	}
-	if len(t.entities)+len(t.entries) > 0 && len(t.fresh) < maxRecorded {
-		t.fresh[id] = true
-	}
-	lastMs := risk.ChangeAt(row, risk.Ever).GetAtMs()
-	if !p.newsAt.IsZero() && lastMs != p.afterMs {
-		t.delays.Observe(now.Sub(p.newsAt).Seconds())
-		p.newsAt = time.Time{}
-	}
-	mayChange := v.RiskStatus == risk.Review || len(v.Reasons) > 0 && mayHold(row, now.Add(-t.cfg.Judge.Within))
-	if mayChange && !t.isWatched(id) && len(t.watched) < maxRecorded {
-		t.watched[id] = now
-	}
-	if c == nil || !t.hasRoom(len(t.pending)) {
-		return nil
-	}
-	if what := fmt.Sprint(c.Status, c.CheckedToMs, lastMs); what != p.what {
-		p = unrecorded{what: what, afterMs: lastMs, newsAt: cmp.Or(p.newsAt, newsAt), since: now}
-		// The change may affect earlier orders. A block entry doesn't, and a confirmed alert has already queued them.
-		if c.Status != string(risk.Held) || c.Source != assessment.FromAnalyst && c.Source != assessment.FromList {
-			t.add(t.hits, p.newsAt, table.OrderEntity(id))
-		}
-	}
-	// Before a dispatch raises an alert, wait for a release that may be on its way.
-	if !now.Before(p.due) && (c.CheckedToMs == 0 || t.tables.caughtUpAt().After(p.since)) {
-		p.due = now.Add(min(max(resendAfter, now.Sub(p.since)), maxOrderRetry))
-		err = t.enqueue(id, partition, row, c)
-	}
-	t.pending[id] = p
-	return err
-}
-
-func (t *recording) enqueue(id string, partition int32, row *table.Order, c *table.StatusChange) error {
-	switch takes, err := t.tables.TakesStatuses(partition); {
-	case err != nil:
-		return err
-	case !takes:
-		return fmt.Errorf("the processors don't take them yet; upgrade every `weir process`, and check that topic %s "+
-			"exists", t.cfg.Topic)
-	}
-	value, err := orders.EncodeStatus(row.CreatedAtMs, c)
-	if err == nil {
-		t.batch = append(t.batch, &kgo.Record{Partition: partition, Key: []byte(id), Value: value})
-	}
-	return err
 }
 
 // warn logs a failure, at most once a minute. The views report an unavailable table themselves.

@@ -1,6 +1,7 @@
 package push
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"strings"
@@ -21,10 +22,11 @@ import (
 	"weir/views/verdict"
 )
 
-func TestDecidingOneOrderStartsNoScan(t *testing.T) {
+func TestOnlyEntriesForManyValuesStartAScan(t *testing.T) {
 	now, judge := time.Now(), &verdict.Judge{Rules: new(rule.Current)}
 	for entity, want := range map[string]bool{marks.Mark{Order: "o"}.Entry().Entity: false, "order:o": false,
-		"card:c": true} {
+		"card:c": false, "ip:2001:db8::/64": false, "ip:2001:db8::/48": true, "ip:198.51.100.0/24": true,
+		"bin:400000": true, "email_domain:m.test": true} {
 		r := newRecording(&Recorder{cfg: RecorderConfig{Judge: judge}}, new(recordedShop))
 		r.needsScan, r.scanAt, r.rules = false, now.Add(time.Hour), judge.Rules.Load()
 		r.listed.Note(entity)
@@ -96,10 +98,21 @@ func TestRecordingMissesNoChangeOfStatus(t *testing.T) {
 	for seed := range uint64(16) {
 		tier.Bubble(t, func(t *testing.T) {
 			s, r := newRecordedShop(t), rand.New(rand.NewPCG(seed, 0))
+			if seed%4 == 0 { // the random orders then join a crowd, by their IP address, card or voucher
+				s.judge.HoldEarlier = time.Hour
+				for i := range largeAlert + 3 {
+					s.send(fmt.Sprintf("order.created r%d total=9.00 EUR ip=198.51.0.0 coupon=v0 channel=%s", i,
+						[]string{"farm", "resold"}[seed/4%2]))
+					s.send(fmt.Sprintf("payment.attempted r%d amount=9.00 EUR payment=r%[1]d card=k0", i))
+				}
+			}
 			for step := range 50 {
 				time.Sleep(time.Second)
 				affectsAll := s.act(r, step)
-				s.record()
+				if s.record(); s.r.crowd.hasDoubts {
+					time.Sleep(minDoubt)
+					s.record()
+				}
 				for i := range step + 1 {
 					id := fmt.Sprint("o", i)
 					if !affectsAll && !s.touched[id] {
@@ -109,6 +122,10 @@ func TestRecordingMissesNoChangeOfStatus(t *testing.T) {
 					v, change, err := s.judge.StatusChange(id, row, time.Now())
 					if change != nil || err != nil {
 						t.Fatalf("seed %d, step %d: %s lacks %v (%v): %+v", seed, step, id, change, err, v)
+					}
+					told := cmp.Or(s.holds.hints[id].action, approve)
+					if v.RiskStatus != risk.Approved && mayHold(row, time.Time{}) && told != v.Action {
+						t.Fatalf("seed %d, step %d: the holds were told to %s %s: %+v", seed, step, told, id, v)
 					}
 					statuses[v.RiskStatus]++
 				}
@@ -164,31 +181,6 @@ func TestOnlyOrdersThatMatterAreRead(t *testing.T) {
 		s.must(err)
 		if h := families[0].Metric[0].Histogram; h.GetSampleCount() != 1 || h.GetSampleSum() != 2*tickEvery.Seconds() {
 			t.Errorf("got the delays %v, want one of two rounds", h)
-		}
-	})
-}
-
-func TestALateHitOnALargeAlertReachesWatchedOrders(t *testing.T) {
-	tier.Bubble(t, func(t *testing.T) {
-		s := newRecordedShop(t)
-		send := func(i int) { s.send(fmt.Sprintf("order.created o%d total=9.00 EUR coupon=v channel=resold", i)) }
-		for i := range largeAlert {
-			send(i)
-			time.Sleep(time.Second)
-		}
-		s.record()
-		time.Sleep(2 * recently)
-		s.record()
-		newest := fmt.Sprint("o", largeAlert)
-		s.r.watched[newest], s.r.watched["o0"] = time.Now().Add(-time.Hour), time.Now()
-		send(largeAlert)
-		s.r.collect(time.Now())
-		time.Sleep(2 * recently)
-		s.must(drain(s.r.hits, time.Now(), s.r.expandHits))
-		for id, want := range map[string]bool{newest: true, "o0": true, "o1": false} {
-			if _, got := s.r.routine[id]; got != want {
-				t.Errorf("%s is queued: %t, want %t", id, got, want)
-			}
 		}
 	})
 }

@@ -56,6 +56,9 @@ type Config struct {
 	Registry  prometheus.Registerer // may be nil
 	Budget    *derived.Budget       // optional
 
+	// Recorder, if set, says which orders to judge, so the Source's changes and scans aren't used. It must be running.
+	Recorder *Recorder
+
 	// Meanings, if set, returns what the owner says custom statuses mean.
 	Meanings func() provider.Meanings
 }

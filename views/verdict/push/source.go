@@ -88,21 +88,7 @@ func (t *tables) Counts(alertID string) (bool, error) {
 	return slices.ContainsFunc(c.GetAlerts(), counts), err
 }
 
-// screenedTables implements screener.
-type screenedTables struct {
-	Source
-	judge     *verdict.Judge
-	isAlerted func(entity string) bool
-}
-
-// FromScreenedTables is like FromTables, but skips the verdicts on orders that are clearly harmless. Call it before the
-// views run, because it must see every alert.
+// FromScreenedTables is the same as FromTables. Set Config.Recorder to skip the verdicts on harmless orders.
 func FromScreenedTables(v *views.Views, judge *verdict.Judge, stored *lists.Table) Source {
-	seen := new(alerted)
-	v.Alerts.Observe(func(entity string, c *table.Case) { seen.put(entity, c) })
-	return screenedTables{FromTables(v, judge, stored), judge, seen.has}
-}
-
-func (t screenedTables) isHarmless(id string, row *table.Order, now time.Time) bool {
-	return !t.judge.MayChangeStatus(id, row, t.isAlerted, now)
+	return FromTables(v, judge, stored)
 }

@@ -22,9 +22,3 @@ func TestEveryTargetSeesAListChange(t *testing.T) {
 		t.Errorf("the second target got %q", got)
 	}
 }
-
-func TestFromTablesWorksAfterTheViewsHaveStarted(t *testing.T) {
-	if _, screens := FromTables(nil, nil, nil).(screener); screens {
-		t.Error("the source screens orders, although it may have missed alerts")
-	}
-}
