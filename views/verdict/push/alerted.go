@@ -2,6 +2,7 @@ package push
 
 import (
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/cespare/xxhash/v2"
@@ -18,6 +19,8 @@ type alerted struct {
 	mu sync.RWMutex
 	// sums has a checksum of each entity's alerts, without their hits, by the entity's hash. It is odd if one is large.
 	sums map[uint64]uint64
+	// large has the entities with a large alert that changed last, oldest first.
+	large []string
 }
 
 func isFraudAlert(a *table.Alert) bool { return !a.Shadow && a.Typology != rule.Operations }
@@ -46,6 +49,12 @@ func (s *alerted) put(entity string, c *table.Case) (hasAny, hasChanged bool) {
 		s.sums = map[uint64]uint64{}
 	}
 	before := s.sums[key]
+	if isLarge(before) {
+		s.large = slices.DeleteFunc(s.large, func(other string) bool { return other == entity })
+	}
+	if isLarge(sum) {
+		s.large = append(s.large[max(0, len(s.large)+1-maxFormerRows):], strings.Clone(entity))
+	}
 	if s.sums[key] = sum; sum == 0 {
 		delete(s.sums, key)
 	}
@@ -56,6 +65,13 @@ func (s *alerted) sumOf(entity string) uint64 {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	return s.sums[xxhash.Sum64String(entity)]
+}
+
+// largeOnes returns some entities with a large alert.
+func (s *alerted) largeOnes() []string {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return slices.Clone(s.large)
 }
 
 // isLarge reports whether a checksum is that of an entity with a large alert.

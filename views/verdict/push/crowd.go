@@ -14,7 +14,7 @@ const (
 	// The doubtful orders of a crowd are judged again while its alerts change, the less often the more there are.
 	minDoubt, doubtPerOrder = 5 * time.Second, 50 * time.Millisecond
 	// Without the former row of an entity, all its hits look new. That costs time, but misses nothing.
-	maxFormerRows, keepFormerRows = 64, 10 * time.Minute
+	maxFormerRows = 64
 )
 
 // crowd is what a recording knows about the orders of large alerts, such as a card tester's. It keeps the work for one
@@ -63,9 +63,8 @@ func (c *crowd) remember(entity string, row *table.Case, now time.Time) *table.C
 	return before.Case
 }
 
-// takeDoubtful returns the members that are due to be judged again. It also forgets old rows.
+// takeDoubtful returns the members that are due to be judged again.
 func (c *crowd) takeDoubtful(now time.Time) (ids []string) {
-	maps.DeleteFunc(c.former, func(_ string, row formerRow) bool { return now.Sub(row.at) > keepFormerRows })
 	if c.hasDoubts && now.Sub(c.doubtedAt) >= max(minDoubt, time.Duration(len(c.doubtful))*doubtPerOrder) {
 		c.hasDoubts, c.doubtedAt, ids = false, now, slices.Collect(maps.Keys(c.doubtful))
 		clear(c.doubtful)
@@ -110,6 +109,15 @@ func compareFirst(a, b []*table.HitRef) int {
 		return len(b) - len(a)
 	}
 	return cmp.Or(cmp.Compare(a[0].AtMs, b[0].AtMs), cmp.Compare(a[0].Hit, b[0].Hit))
+}
+
+// startCrowd remembers the rows of large alerts before a term's first scan, which covers their hits so far.
+func (t *recording) startCrowd(entities []string) {
+	for _, entity := range entities {
+		if row, _ := t.cfg.Judge.Rows.Case(entity); hasLargeAlert(row) {
+			t.crowd.remember(entity, row, time.Now())
+		}
+	}
 }
 
 // expandGrown queues the orders whose hits have changed in a large alert.

@@ -33,7 +33,10 @@ func TestOneMoreOrderOfARingNeedsAsManyVerdictsAtAnySize(t *testing.T) {
 		s.judge.HoldEarlier = time.Hour
 		for _, size := range []int{largeAlert + 10, 3 * largeAlert} {
 			s.sendRing(from, size)
-			s.record()
+			if s.record(); from > 0 {
+				s.r = newRecording(s.r.Recorder, s) // also for a new leader
+				s.record()
+			}
 			s.reads, from = 0, size+1
 			s.sendRing(size, from)
 			s.record()

@@ -118,11 +118,13 @@ type recording struct {
 
 func newRecording(r *Recorder, tables recordedTables) *recording {
 	now := time.Now()
-	return &recording{Recorder: r, tables: tables, needsScan: true, urgent: queue{}, suspect: queue{},
+	t := &recording{Recorder: r, tables: tables, needsScan: true, urgent: queue{}, suspect: queue{},
 		entities: queue{}, entries: queue{}, unread: queue{}, answers: queue{}, hits: queue{}, routine: queue{},
 		watched: map[string]time.Time{}, judged: new(idFilter), pending: map[string]unrecorded{},
 		fresh: map[string]bool{}, collectedAt: now, testedAt: now, causes: queue{}, isElected: true, crowd: newCrowd(),
 		finder: &finder{open: tables.openLinks, asked: queue{}}}
+	t.startCrowd(r.alerted.largeOnes())
+	return t
 }
 
 func (t *recording) news() []queue {
