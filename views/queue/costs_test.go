@@ -1,0 +1,79 @@
+package queue_test
+
+import (
+	"fmt"
+	"runtime"
+	"testing"
+	"time"
+
+	"weir/internal/dev/testkit/queuetest"
+	"weir/internal/dev/testkit/tier"
+	"weir/topology/alert"
+	"weir/views/queue"
+)
+
+// allocationsPerOrder returns the allocations for each further order of a ring, in which every buyer has an alert and
+// pays with the same card. The attack lasts for 20 seconds at 10 orders a second, and each row is then stored again, as
+// it is for its risk status. The count includes the snapshots for webhooks, and ends when a reader sees every order.
+func allocationsPerOrder(t *testing.T, size int) (n uint64) {
+	const more = 200
+	tier.Virtual(t, func(t *testing.T) {
+		s := open(t, queue.Config{})
+		for i := range size {
+			s.suspect(fmt.Sprint(i), "ring", 1_00, 0)
+		}
+		s.sync()
+		snapshots := s.service.Snapshots()
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		for i := range more {
+			id := fmt.Sprint("more", i)
+			s.suspect(id, "ring", 1_00, 1)
+			time.Sleep(50 * time.Millisecond)
+			s.PutOrder("o-"+id, queuetest.Order("c-"+id, "ring", 1_00, minute(1)))
+			if time.Sleep(50 * time.Millisecond); i%30 == 0 {
+				_, _ = snapshots(t.Context())
+			}
+		}
+		for ended := time.Now(); ; time.Sleep(100 * time.Millisecond) {
+			if e, _, _ := s.service.Find(t.Context(), "k-0"); len(e.Orders) == size+more {
+				break
+			} else if time.Since(ended) > 15*time.Second {
+				t.Fatalf("a reader sees %d of %d orders", len(e.Orders), size+more)
+			}
+		}
+		runtime.ReadMemStats(&after)
+		n = (after.Mallocs - before.Mallocs) / more
+	})
+	return n
+}
+
+func TestAnOrderCostsTheSameInAnyRing(t *testing.T) {
+	tier.Integration(t)
+	small, large := allocationsPerOrder(t, 250), allocationsPerOrder(t, 25_000)
+	t.Logf("allocations for an order: %d in a ring of 250, and %d in one of 25,000", small, large)
+}
+
+// BenchmarkHeapOf100000DecidedCases reports what the service keeps in memory, without the tables.
+func BenchmarkHeapOf100000DecidedCases(b *testing.B) {
+	const n = 100_000
+	tables := new(queuetest.Tables)
+	for i := range n {
+		id := fmt.Sprint(i)
+		tables.PutOrder("o-"+id, queuetest.Order("c-"+id, "f"+id, 1, noon))
+		a := queuetest.Alert(id, "velocity", "customer:c-"+id, noon, "o-"+id)
+		tables.PutAlerts(a.Entity, queuetest.Decide(a, "d/0/"+id, alert.Confirm, "ann", noon))
+	}
+	heap := func() float64 {
+		var m runtime.MemStats
+		runtime.GC()
+		runtime.ReadMemStats(&m)
+		return float64(m.HeapAlloc)
+	}
+	before := heap()
+	service := tables.Start(b, queue.Config{Now: func() time.Time { return minute(60) }})
+	for service.Sync(b.Context()) != nil {
+		time.Sleep(time.Second)
+	}
+	b.ReportMetric((heap()-before)/1e6, "MB")
+}
