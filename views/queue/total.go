@@ -9,14 +9,20 @@ import (
 type total struct {
 	atRisk, stoppable, held cases.Money
 	exchange                query.Exchange
-	overlapping             set             // the cases that have an order in common with another
-	counted                 map[string]bool // the orders of such cases, so far
+	overlapping             set                   // the cases that have an order in common with another
+	counted                 map[countedOrder]bool // the orders of such cases, so far
+}
+
+// countedOrder is an order in one of the sums. Its cases may disagree on whether it can be stopped.
+type countedOrder struct {
+	id string
+	in *cases.Money
 }
 
 func newTotal(x *index) *total {
 	none := cases.Money{Currency: x.exchange.Base}
 	t := &total{atRisk: none, stoppable: none, held: none, exchange: x.exchange, overlapping: set{},
-		counted: map[string]bool{}}
+		counted: map[countedOrder]bool{}}
 	for id := range x.overlaps {
 		t.overlapping.add(x.byOrder[id]...)
 	}
@@ -33,17 +39,22 @@ func (t *total) add(e *Entry) {
 	orders := e.unpacked().Orders
 	for i := range orders {
 		o := &orders[i]
-		if !o.AtRisk || t.counted[o.ID] {
+		if !o.AtRisk {
 			continue
 		}
-		t.counted[o.ID] = true
-		m := valueOf(o, t.exchange)
-		if addMoney(&t.atRisk, &m); o.Stoppable {
-			addMoney(&t.stoppable, &m)
+		if t.addOnce(&t.atRisk, o); o.Stoppable {
+			t.addOnce(&t.stoppable, o)
 		}
 		if o.IsHeld() {
-			addMoney(&t.held, &m)
+			t.addOnce(&t.held, o)
 		}
+	}
+}
+
+func (t *total) addOnce(to *cases.Money, o *cases.Order) {
+	if key := (countedOrder{o.ID, to}); !t.counted[key] {
+		t.counted[key] = true
+		addMoney(to, new(valueOf(o, t.exchange)))
 	}
 }
 
