@@ -16,7 +16,7 @@ import (
 
 // CaseTables returns the tables that cases are made from.
 func (v *Views) CaseTables() queue.Tables {
-	t := caseTables{v.Alerts, v.List, new(linkPace)}
+	t := caseTables{v.Alerts, v.Metrics, v.List, v.Facts, new(linkPace), new(caseProgress)}
 	if v.Facts.remote != nil {
 		return &linkWatch{caseTables: t, remote: v.Facts.remote}
 	}
@@ -25,9 +25,12 @@ func (v *Views) CaseTables() queue.Tables {
 
 // caseTables treats a corrupt row as missing, so that it can't block all cases. The indexes of both tables log it.
 type caseTables struct {
-	alerts *Alerts
-	list   *OrderList
-	pace   *linkPace
+	alerts   *Alerts
+	metrics  *Metrics
+	list     *OrderList
+	facts    *Facts
+	pace     *linkPace
+	progress *caseProgress
 }
 
 // linkPace tracks how current the queue needs the store's links to be.
@@ -50,7 +53,7 @@ func (t caseTables) Watch() (take func() queue.Changes, stop func()) {
 		return take, func() { stopAlerts(); stopOrders() }
 	}
 	table, stopTable := t.list.orders.Feed()
-	return t.inStep(take, table), func() { stopAlerts(); stopOrders(); stopTable() }
+	return t.tracked(t.inStep(take, table), t.storedOffsets), func() { stopAlerts(); stopOrders(); stopTable() }
 }
 
 // Waking the store for each update would make it store an order once for each event. So cases may wake it wakeBurst

@@ -57,7 +57,7 @@ func (w *linkWatch) Watch() (take func() queue.Changes, stop func()) {
 	alerts, stopAlerts := w.alerts.Feed()
 	orders, stopOrders := w.list.orders.Feed()
 	w.fill = ""
-	return func() (c queue.Changes) {
+	return w.tracked(func() (c queue.Changes) {
 		c.Alerts, c.AllAlerts = alerts.Take()
 		s := w.remote.state.Load()
 		if w.failure = s.problem; !s.isComplete {
@@ -68,8 +68,22 @@ func (w *linkWatch) Watch() (take func() queue.Changes, stop func()) {
 		w.isCurrent = w.failure == nil && s.isCurrent()
 		w.addRows(&c, orders)
 		return c
-	}, func() { stopAlerts(); stopOrders() }
+	}, w.reportedOffsets), func() { stopAlerts(); stopOrders() }
 }
+
+// reportedOffsets returns how far the sink's changes have been reported, or nil while its tables are being filled.
+func (w *linkWatch) reportedOffsets() (offsets []int64) {
+	if w.fill == "" || !w.remote.state.Load().isComplete {
+		return nil
+	}
+	for _, r := range w.reported {
+		offsets = append(offsets, r.offset)
+	}
+	return offsets
+}
+
+// WatchEntity watches an order or entity that cases read before a restart.
+func (w *linkWatch) WatchEntity(entity string) { w.watch(entity) }
 
 // addRows adds the changed rows of the orders table, so that an erasure reaches cases without the sink or ClickHouse.
 func (w *linkWatch) addRows(c *queue.Changes, orders *Feed) {

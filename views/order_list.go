@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"sync/atomic"
 
 	rows "weir/topology/table"
 	"weir/views/links"
@@ -18,6 +19,7 @@ type OrderList struct {
 	feeds  sync.Map // the open *LinkFeed
 	finder orderFinder
 	stored *storedOrders // the finder, if it is the embedded store
+	fills  atomic.Int64  // the store's rebuilds plus one, when the feeds last heard that it is filled
 }
 
 // orderFinder is where an OrderList gets its answers: the embedded store, ClickHouse or memory.

@@ -42,6 +42,7 @@ func (s *storedOrders) changed(changes []store.Change) {
 	if changes == nil {
 		s.keys.Reset()
 		s.owner.eachFeed(func(f *LinkFeed) { f.orders.NoteAll() })
+		s.owner.fills.Store(s.facts.rebuilds.Load() + 1)
 		return
 	}
 	relinks := func(c *store.Change) bool { return !slices.EqualFunc(c.OldKeys, c.NewKeys, slices.Equal) }

@@ -2,6 +2,10 @@ package fraud
 
 import (
 	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"runtime/debug"
 	"slices"
 
 	"weir/internal/app/core"
@@ -28,12 +32,20 @@ type Cases struct {
 func NewCases(c *core.Server) *Cases {
 	f, tables := &Cases{OnChange: func() {}}, c.Tables
 	cfg := queue.Config{Tables: tables.CaseTables(), Lists: c.Lists, OnChange: func() { f.OnChange() }, Logger: c.Logger,
-		Budget: tables.Derived.Budget, Exchange: c.Exchange}
+		Budget: tables.Derived.Budget, Exchange: c.Exchange, Dir: filepath.Join(c.Config.ViewsDir(), "cases"),
+		Program: program(c.Version)}
 	if c.Book != nil {
 		cfg.Rules = c.Book.Used
 	}
 	cases := queue.New(cfg)
 	c.Register(cases)
+	c.Health.CasesReady = func() bool { return tables.Alerts.Missing() || cases.IsReady() }
+	if c.Erasures != nil {
+		c.Erasures.AlsoPurge(func(id string) bool { // replaces the callback for the facts alone
+			hasFacts, hasCases := tables.Facts.Purge(id), cases.Purge(id)
+			return hasFacts && hasCases
+		})
+	}
 	f.Queue = &queue.Routes{Server: c.Routes, Cases: cases, Alerts: tables.Alerts}
 	f.Entities = &entities.Routes{Server: c.Routes, Entities: tables.Entities, Alerts: tables.Alerts,
 		Links: tables.List.Links, OrderList: tables.List, ProductName: c.Products.Name}
@@ -42,6 +54,20 @@ func NewCases(c *core.Server) *Cases {
 		f.Queue.Feature(), f.Entities.Feature(), search.Feature()},
 		route.Task{Name: "case events", Run: announceCases(c, cases)})
 	return f
+}
+
+// program identifies this build of weir. The size of its file tells apart builds that have no version of their own.
+func program(version string) string {
+	var size int64
+	if path, err := os.Executable(); err == nil {
+		if file, err := os.Stat(path); err == nil {
+			size = file.Size()
+		}
+	}
+	if build, ok := debug.ReadBuildInfo(); ok {
+		version += " " + build.Main.Version // names the commit
+	}
+	return fmt.Sprint(version, " ", size)
 }
 
 // announceCases returns the task that announces cases while a receiver wants them.

@@ -9,6 +9,8 @@
 //	watch.go      finds the results that a change affects
 //	recent.go     reads orders and links through caches
 //	shelf.go      drops the alerts of decided cases from memory, and reads them again when they are needed
+//	large.go      lets large regions wait, so that an attack doesn't rebuild its case for every order
+//	saved.go      turns what the joiner knows into records, and restores it from them
 //	order.go      what is kept of an order
 //	sharing.go    tells people from shared ids, and personal things from hubs
 //	footprint.go  finds the orders of an alert, and what it may be joined by

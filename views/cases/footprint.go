@@ -9,7 +9,6 @@ import (
 
 	"weir/topology/event"
 	"weir/topology/table"
-	"weir/views/links"
 )
 
 // The typologies that joining depends on.
@@ -175,8 +174,8 @@ func (j *Joiner) trace(in *input) *footprint {
 }
 
 // joinKeys returns a key for everything that the alert may have in common with another. Keys may repeat.
-func (f *footprint) joinKeys() []links.Key {
-	keys := []links.Key{itsRegion.of(f.alert.Entity)}
+func (f *footprint) joinKeys() []ref {
+	keys := []ref{itsRegion.of(f.alert.Entity)}
 	for _, v := range f.visits {
 		if keys = append(keys, itsRegion.of(v.entity)); v.firm {
 			keys = append(keys, itsRegion.of(v.person))

@@ -27,6 +27,8 @@ type Options struct {
 	Trusted func(entity string) bool
 	// Alerts returns an entity's current row of the alerts table, or nil if it has none. Only Shelve needs it.
 	Alerts func(entity string) (*table.Case, error)
+	// Saves makes the joiner remember what Save has yet to write. Restore also needs Alerts.
+	Saves bool
 }
 
 // Joiner keeps cases up to date. It isn't safe for concurrent use.
@@ -53,11 +55,14 @@ type Joiner struct {
 	current        *reads
 	err            error // the first read that failed in this update
 
-	recentBytes, manyOrders, manyChanges int // the constants, except in tests
+	recentBytes, manyOrders, manyChanges, largeSize int // the constants, except in tests
 
 	expired  []*memo
 	added    []*input  // alerts that have no region yet
 	outdated []*region // regions that need new cases
+
+	postponed
+	journal
 }
 
 // region is a set of alerts that have nothing in common with other alerts. It has one or more cases.
@@ -65,8 +70,10 @@ type region struct {
 	watch   *watch
 	alerts  []*input
 	caseIDs []string
-	lists   []orderList // the short lists that it has read
-	shelved []string    // its entities, while it has no alerts and lists in memory
+	lists   []orderList        // the short lists that it has read
+	shelved []string           // its entities, while it has no alerts and lists in memory
+	size    int                // its orders, or its alerts if those are more
+	touched map[links.Key]bool // what has changed while it waits; nil unless it does. See UpdateSmall
 }
 
 // manyChanges is the number of new alerts and outdated regions from which an update trims the cache as it goes. A
@@ -76,7 +83,8 @@ const manyChanges = 256
 // NewJoiner returns a Joiner without alerts.
 func NewJoiner(source Source, options Options) *Joiner {
 	j := &Joiner{source: source, alerts: map[string][]*input{}, shelved: map[string]shelvedRow{},
-		suspicions: map[string]suspicion{}, recentBytes: recentBytes, manyOrders: manyOrders, manyChanges: manyChanges}
+		suspicions: map[string]suspicion{}, recentBytes: recentBytes, manyOrders: manyOrders, manyChanges: manyChanges,
+		largeSize: largeSize}
 	j.Reset(options)
 	return j
 }
@@ -98,7 +106,7 @@ func (j *Joiner) SetAlerts(entity string, row *table.Case) {
 		if j.suspicions[entity] = s; s == (suspicion{}) {
 			delete(j.suspicions, entity)
 		}
-		j.invalidate(itsAlerts.of(entity))
+		j.invalidate(itsAlerts.of(entity).key)
 	}
 	if shelved, ok := j.shelved[entity]; ok {
 		if shelved.sum != checksum(after) {
@@ -133,7 +141,13 @@ func (j *Joiner) SetAlerts(entity string, row *table.Case) {
 
 // Entities returns the entities that have alerts in cases, in no particular order.
 func (j *Joiner) Entities() []string {
-	return slices.AppendSeq(slices.Collect(maps.Keys(j.alerts)), maps.Keys(j.shelved))
+	all := slices.AppendSeq(slices.Collect(maps.Keys(j.alerts)), maps.Keys(j.shelved))
+	for entity := range j.suspicions { // Restore may know one without the alerts behind it
+		if _, isShelved := j.shelved[entity]; !isShelved && j.alerts[entity] == nil {
+			all = append(all, entity)
+		}
+	}
+	return all
 }
 
 // Touch reports that an order (order:id) has changed, or that an entity has gained or lost an order.
@@ -154,6 +168,11 @@ func (j *Joiner) Reset(options Options) {
 
 // TouchOrders reports that any order may have changed. Entities that gain or lose one must still be touched.
 func (j *Joiner) TouchOrders() {
+	j.stopWaiting()
+	defer j.allowWaiting()
+	for _, m := range j.lasting {
+		j.unsave(m.watch)
+	}
 	j.watches, j.lasting, j.expired = watches{}, map[links.Key]*memo{}, nil
 	j.recent = recent{young: map[links.Key]fetched{}}
 	for _, alerts := range j.alerts {
@@ -169,12 +188,28 @@ func (j *Joiner) TouchOrders() {
 // Update returns the cases that may have changed since the last call, sorted by id, and the ids that no case has any
 // more. After an error, the next call returns everything that this one missed.
 func (j *Joiner) Update() (changed []*Case, removed []string, err error) {
+	j.stopWaiting()
+	j.unpark()
+	j.settle()
+	changed, removed, err = j.rebuild()
+	j.largeOrders = j.rebuiltLarge
+	return changed, removed, err
+}
+
+// settle brings the expired memos up to date, which may expire more regions.
+func (j *Joiner) settle() {
 	j.brief = map[links.Key]*memo{}
 	for i := 0; i < len(j.expired); i++ { // the list grows as changes spread
 		if j.expired[i].settle(j); len(j.expired) >= j.manyChanges {
 			j.trim()
 		}
 	}
+}
+
+// rebuild builds the cases of the new alerts and outdated regions, and of all regions that they reach.
+func (j *Joiner) rebuild() (changed []*Case, removed []string, err error) {
+	j.isBuilding, j.rebuiltLarge = true, 0
+	defer j.allowWaiting()
 	isLarge := len(j.added)+len(j.outdated) >= j.manyChanges
 	regions := j.regroup(isLarge)
 	for _, r := range regions {
@@ -210,9 +245,17 @@ func (r *region) expire(j *Joiner) {
 	if r == nil || !r.watch.isActive() {
 		return
 	}
+	if j.unsave(r.watch); r.size >= j.largeSize && !j.isBuilding {
+		if !r.isWaiting() {
+			j.waiting, r.touched = append(j.waiting, r), map[links.Key]bool{}
+		}
+		return
+	}
 	r.watch.end()
 	for _, l := range r.lists {
-		j.lists[l.entity] = l.ids
+		if !r.touched[l.entity] {
+			j.lists[l.entity] = l.ids
+		}
 	}
 	j.outdated, r.lists = append(j.outdated, r), nil
 }
@@ -246,7 +289,8 @@ func (j *Joiner) regroup(trims bool) (regions []*region) {
 		if j.current = (&reads{}); i%readAheadAlerts == 0 { // casesOf records the reads
 			j.readAhead(alerts[i:])
 		}
-		for _, key := range j.trace(in).joinKeys() {
+		for _, shared := range j.trace(in).joinKeys() {
+			key := shared.key
 			if owner := owners[key]; owner != nil {
 				merge(owner, g)
 				continue
@@ -288,18 +332,22 @@ func (j *Joiner) casesOf(r *region) (all []*Case) {
 		}
 		for _, g := range j.join(r.alerts) {
 			c := j.describe(g)
-			all, r.caseIDs = append(all, c), append(r.caseIDs, c.ID)
+			all, r.caseIDs, r.size = append(all, c), append(r.caseIDs, c.ID), r.size+len(c.Orders)
 		}
 	})
 	for _, in := range r.alerts {
 		in.footprint = nil
 	}
-	for _, key := range read.keys {
-		if ids, ok := j.lists[key]; ok {
-			r.lists = append(r.lists, orderList{key, ids})
+	for _, k := range read.keys {
+		if ids, ok := j.lists[k.key]; ok {
+			r.lists = append(r.lists, orderList{k.key, ids})
 		}
 	}
+	if r.size = max(r.size, len(r.alerts)); r.size >= j.largeSize {
+		j.rebuiltLarge += r.size
+	}
 	r.watch = j.watches.add(r, read.keys)
+	j.toSave(r.watch, read.keys, all)
 	return all
 }
 

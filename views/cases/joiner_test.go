@@ -27,16 +27,20 @@ type follower struct {
 	*tables
 	joiner *Joiner
 	cases  map[string]*Case
+
+	records map[uint64][]byte // what the joiner has saved
+	since   []string          // the orders that have changed since, and their new entities
 }
 
 func newFollower() *follower {
 	s := newTables()
-	return &follower{s, NewJoiner(s, s.options()), map[string]*Case{}}
+	return &follower{tables: s, joiner: NewJoiner(s, s.options()), cases: map[string]*Case{},
+		records: map[uint64][]byte{}}
 }
 
-// options returns the options of a joiner that can shelve.
+// options returns the options of a joiner that can shelve and save.
 func (s *tables) options() Options {
-	return Options{Exchange: inEuros.Exchange,
+	return Options{Exchange: inEuros.Exchange, Saves: true,
 		Alerts: func(entity string) (*table.Case, error) { return s.alerts[entity], s.failure }}
 }
 
@@ -45,6 +49,7 @@ func (f *follower) setOrder(id string, row *table.Order) {
 		f.joiner.Touch(entity)
 	}
 	f.put(id, row)
+	f.since = append(append(f.since, "order:"+id), links.Entities(row)...)
 }
 
 func (f *follower) setAlerts(entity string, alerts ...*table.Alert) {
@@ -53,8 +58,9 @@ func (f *follower) setAlerts(entity string, alerts ...*table.Alert) {
 }
 
 // update returns how many cases changed.
-func (f *follower) update() (int, error) {
-	changed, removed, err := f.joiner.Update()
+func (f *follower) update() (int, error) { return f.apply(f.joiner.Update()) }
+
+func (f *follower) apply(changed []*Case, removed []string, err error) (int, error) {
 	for _, id := range removed {
 		if f.cases[id] == nil {
 			return 0, fmt.Errorf("unknown case %s was removed", id)

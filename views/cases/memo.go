@@ -1,6 +1,7 @@
 package cases
 
 import (
+	"cmp"
 	"slices"
 
 	"weir/views/links"
@@ -11,27 +12,36 @@ import (
 type aspect links.Key
 
 const (
-	itsAlerts aspect = iota + 1 // whether they discredit its history
-	itsRegion                   // the region that an alert joins by having the entity in its footprint
+	itself    aspect = iota
+	itsAlerts        // whether they discredit its history
+	itsRegion        // the region that an alert joins by having the entity in its footprint
 	itsSharedID
 	itsStanding
 	itsCrowd
 	itsHabits
 )
 
-func (a aspect) of(entity string) links.Key { return links.KeyOf(entity) + links.Key(a) }
+// ref is an aspect of an entity. The key differs between processes, so it is the entity that is saved.
+type ref struct {
+	key    links.Key
+	entity string
+}
+
+func (a aspect) of(entity string) ref { return ref{links.KeyOf(entity) + links.Key(a), entity} }
+
+func (r ref) aspect() aspect { return aspect(r.key - links.KeyOf(r.entity)) }
 
 // manyOrders is how many orders an entity needs for its memos to outlast an update.
 const manyOrders = 16
 
 // reads is what one computation has read.
 type reads struct {
-	keys []links.Key
+	keys []ref
 	busy bool // it listed an entity with many orders
 }
 
 // read records that the current computation depends on some keys.
-func (j *Joiner) read(keys ...links.Key) { j.current.keys = append(j.current.keys, keys...) }
+func (j *Joiner) read(keys ...ref) { j.current.keys = append(j.current.keys, keys...) }
 
 // track calls compute, and returns what it has read, each key once.
 func (j *Joiner) track(compute func()) *reads {
@@ -39,8 +49,8 @@ func (j *Joiner) track(compute func()) *reads {
 	j.current = r
 	compute()
 	j.current = outer
-	slices.Sort(r.keys)
-	r.keys = slices.Compact(r.keys)
+	slices.SortFunc(r.keys, func(a, b ref) int { return cmp.Compare(a.key, b.key) })
+	r.keys = slices.CompactFunc(r.keys, func(a, b ref) bool { return a.key == b.key })
 	return r
 }
 
@@ -48,6 +58,9 @@ func (j *Joiner) track(compute func()) *reads {
 func (j *Joiner) invalidate(key links.Key) {
 	for r := range j.watches.of(key) {
 		r.expire(j)
+		if r, ok := r.(*region); ok && r.isWaiting() {
+			r.touched[key] = true
+		}
 	}
 }
 
@@ -57,28 +70,28 @@ func (j *Joiner) invalidate(key links.Key) {
 // memo of an entity with many orders lasts, and its readers expire only if its value changes. That way, a new order at
 // a parcel locker doesn't rebuild every case that used the locker.
 type memo struct {
-	key     links.Key
+	ref
 	value   any
 	compute func() any
-	watch   *watch      // of a lasting memo
-	keys    []links.Key // what a brief memo has read
-	reader  *reads      // the last computation that was given those keys
+	watch   *watch // of a lasting memo
+	keys    []ref  // what a brief memo has read
+	reader  *reads // the last computation that was given those keys
 }
 
 // cached returns a fact about an entity, and computes it if necessary.
 func cached[T comparable](j *Joiner, a aspect, entity string, compute func(*Joiner, string) T) T {
-	key := a.of(entity)
-	m := j.brief[key]
+	fact := a.of(entity)
+	m := j.brief[fact.key]
 	if m == nil {
-		if m = j.lasting[key]; m == nil {
-			m = &memo{key: key, compute: func() any { return compute(j, entity) }}
+		if m = j.lasting[fact.key]; m == nil {
+			m = &memo{ref: fact, compute: func() any { return compute(j, entity) }}
 		}
 		if !m.watch.isActive() {
 			m.refresh(j)
 		}
 	}
 	if m.watch != nil {
-		j.read(key)
+		j.read(fact)
 	} else if m.reader != j.current {
 		m.reader = j.current
 		j.read(m.keys...)
@@ -88,6 +101,7 @@ func cached[T comparable](j *Joiner, a aspect, entity string, compute func(*Join
 
 func (m *memo) expire(j *Joiner) {
 	m.watch.end()
+	j.unsave(m.watch)
 	j.expired = append(j.expired, m)
 }
 
@@ -101,13 +115,14 @@ func (m *memo) refresh(j *Joiner) {
 	}
 	if r.busy {
 		j.lasting[m.key], m.watch = m, j.watches.add(m, r.keys)
+		j.toSave(m.watch, r.keys, nil)
 	} else {
 		delete(j.lasting, m.key)
 		j.brief[m.key], m.watch, m.keys = m, nil, r.keys
 	}
 }
 
-// settle refreshes an expired memo if anything still depends on it, and otherwise forgets it.
+// settle refreshes an expired memo if anything current still depends on it, and otherwise forgets it.
 func (m *memo) settle(j *Joiner) {
 	switch {
 	case j.lasting[m.key] != m || m.watch.isActive(): // a reader has refreshed it

@@ -11,6 +11,10 @@ const (
 	entryBytes  = 80
 	orderBytes  = 800
 	idBytes     = 40
+
+	// While large regions keep changing, the cache has room for their orders and lists.
+	ringOrderBytes = 2000
+	maxRingBytes   = 64 << 20
 )
 
 // recent caches what was read from the source, in two generations. Whatever is used moves to the young one.
@@ -32,7 +36,7 @@ func (c *recent) forget(key links.Key) {
 
 // trim drops the old generation and the brief memos if the young generation is full.
 func (j *Joiner) trim() {
-	if j.recent.bytes > j.recentBytes {
+	if j.recent.bytes > j.recentBytes+min(j.largeOrders*ringOrderBytes, maxRingBytes) {
 		j.recent, j.brief = recent{young: map[links.Key]fetched{}, old: j.recent.young}, map[links.Key]*memo{}
 	}
 }
@@ -41,7 +45,7 @@ func (j *Joiner) trim() {
 // unless the answer is cached or a read has failed.
 func (j *Joiner) fetch(entity string, load func() (fetched, error)) fetched {
 	key, c := links.KeyOf(entity), &j.recent
-	j.read(key)
+	j.read(ref{key, entity})
 	f, ok := c.young[key]
 	if ok || j.err != nil {
 		return f
@@ -70,7 +74,7 @@ func (j *Joiner) ordersOf(entity string) []string {
 	key := links.KeyOf(entity)
 	ids, ok := j.lists[key]
 	if ok {
-		j.read(key)
+		j.read(ref{key, entity})
 	} else {
 		ids = j.fetch(entity, func() (fetched, error) {
 			ids, err := j.source.OrdersOf(entity, maxOrders)

@@ -11,7 +11,10 @@ import (
 type result interface{ expire(*Joiner) }
 
 // watch ties a result to its keys, so that they can all be dropped at once.
-type watch struct{ result result }
+type watch struct {
+	result result
+	record uint64 // the id under which the result is saved; 0 if it isn't
+}
 
 func (w *watch) isActive() bool { return w != nil && w.result != nil }
 
@@ -29,9 +32,10 @@ type watchedKey struct {
 
 // add starts to watch a result's keys. It drops the keys of ended watches before a shard grows, which takes constant
 // time on average.
-func (x *watches) add(r result, keys []links.Key) *watch {
-	w := &watch{r}
-	for _, key := range keys {
+func (x *watches) add(r result, keys []ref) *watch {
+	w := &watch{result: r}
+	for _, read := range keys {
+		key := read.key
 		shard := x[key%watchShards]
 		if len(shard) == cap(shard) {
 			shard = slices.DeleteFunc(shard, func(k watchedKey) bool { return !k.isActive() })
@@ -55,6 +59,12 @@ func (x *watches) of(key links.Key) iter.Seq[result] {
 	}
 }
 
+// has reports whether a result depends on a key, other than a region that will be rebuilt anyway.
 func (x *watches) has(key links.Key) bool {
-	return slices.ContainsFunc(x[key%watchShards], func(k watchedKey) bool { return k.key == key && k.isActive() })
+	for found := range x.of(key) {
+		if r, ok := found.(*region); !ok || !r.isWaiting() {
+			return true
+		}
+	}
+	return false
 }

@@ -51,7 +51,9 @@ func allocationsPerOrder(t *testing.T, size int) (n uint64) {
 func TestAnOrderCostsTheSameInAnyRing(t *testing.T) {
 	tier.Integration(t)
 	small, large := allocationsPerOrder(t, 250), allocationsPerOrder(t, 25_000)
-	t.Logf("allocations for an order: %d in a ring of 250, and %d in one of 25,000", small, large)
+	if t.Logf("allocations for an order: %d in a ring of 250, and %d in one of 25,000", small, large); large > 2*small {
+		t.Error("want at most twice as many in the large ring")
+	}
 }
 
 // BenchmarkHeapOf100000DecidedCases reports what the service keeps in memory, without the tables.

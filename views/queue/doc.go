@@ -4,10 +4,13 @@
 //	              ├─► Service ─► cases.Joiner ─► index ─► routes, live push, webhooks
 //	orders table ─┘
 //
-// Nothing is stored. The service starts with the first request, and then rebuilds only the cases that a change touches.
+// The service starts with the first request or probe, and then rebuilds only the cases that a change touches. It keeps
+// them on the server's disk with a checkpoint, so after a restart it joins only those that have changed.
 //
 //	service.go  starts and paces the updates, and serves readers
 //	update.go   applies the tables' changes, in one goroutine
+//	resume.go   saves and restores the cases, and purges their files
+//	store.go    the files
 //	source.go   reads orders for the joiner
 //	trusted.go  follows the list of trusted networks
 //	rates.go    notices when exchange rates change

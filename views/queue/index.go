@@ -12,13 +12,14 @@ import (
 
 // index holds all cases, some of them packed. Service guards it with a lock.
 type index struct {
-	entries  []*Entry       // in no order
-	position map[string]int // in entries, by case id
-	byAlert  map[string]*Entry
-	byOrder  entriesBy
-	overlaps map[string]struct{} // the orders that are in several cases
-	snoozed  set
-	unpacked set // the decided cases that aren't packed yet
+	entries   []*Entry       // in no order
+	position  map[string]int // in entries, by case id
+	byAlert   map[string]*Entry
+	byOrder   entriesBy
+	overlaps  map[string]struct{} // the orders that are in several cases
+	undecided set
+	snoozed   set
+	unpacked  set // the decided cases that aren't packed yet
 
 	open     int // cases that need a decision
 	exchange query.Exchange
@@ -26,7 +27,7 @@ type index struct {
 
 func newIndex() *index {
 	return &index{position: map[string]int{}, byAlert: map[string]*Entry{}, byOrder: entriesBy{},
-		overlaps: map[string]struct{}{}, snoozed: set{}, unpacked: set{}}
+		overlaps: map[string]struct{}{}, undecided: set{}, snoozed: set{}, unpacked: set{}}
 }
 
 // entriesBy maps a key to its cases. Most keys have one.
@@ -94,6 +95,9 @@ func (x *index) add(e *Entry) {
 	if needsDecision(e.Status) {
 		x.open++
 	}
+	if !isDecided(e.Status) {
+		x.undecided.add(e)
+	}
 	if e.SnoozedUntil != 0 {
 		x.snoozed.add(e)
 	}
@@ -111,6 +115,7 @@ func (x *index) remove(id string) {
 	x.entries[at], x.position[x.entries[last].key.id] = x.entries[last], at
 	x.entries = slices.Delete(x.entries, last, last+1)
 	delete(x.position, id)
+	delete(x.undecided, e)
 	delete(x.snoozed, e)
 	delete(x.unpacked, e)
 	if needsDecision(e.Status) {

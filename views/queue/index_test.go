@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"weir/topology/alert"
 	"weir/topology/event"
 	"weir/topology/rulebook"
 	"weir/views/cases"
@@ -48,5 +49,30 @@ func TestTrustedNetworksAreReadFromTheRules(t *testing.T) {
 	}
 	if book.Document.Lists = nil; !list.refresh(now) || list.has("ip:203.0.113.7") {
 		t.Error("the list is still used after it was removed from the rules")
+	}
+}
+
+func TestAnOrderIsStoppableIfAnyOfItsCasesSaysSo(t *testing.T) {
+	spares, holds := entryOf("a", map[string]int64{"1": 7}), entryOf("b", map[string]int64{"1": 7})
+	spares.Orders[0].Stoppable = false
+	for _, entries := range [][]*Entry{{spares, holds}, {holds, spares}} {
+		x := newIndex()
+		x.exchange.Base = "EUR"
+		x.apply(entries, nil)
+		if a := x.search(&Filter{sort: "money", limit: 1}); a.AtRisk.Minor != 7 || a.Stoppable.Minor != 7 {
+			t.Errorf("got %+v", a)
+		}
+	}
+}
+
+func TestAPageOfOpenCasesVisitsNoDecidedOne(t *testing.T) {
+	x, closed, visited := newIndex(), entryOf("b", nil), 0
+	open := entryOf("a", nil)
+	open.Status, closed.Status = alert.Open, alert.Closed
+	x.apply([]*Entry{open, closed}, nil)
+	f := &Filter{sort: "money", limit: 1, status: []string{alert.Open}}
+	x.each(f, func(*Entry) { visited++ })
+	if counts := x.search(f).Counts; visited != 1 || counts.Open != 1 || counts.Decided != 1 {
+		t.Errorf("%d cases were visited, and the counts are %+v", visited, counts)
 	}
 }

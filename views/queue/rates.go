@@ -1,6 +1,8 @@
 package queue
 
 import (
+	"cmp"
+	"slices"
 	"time"
 
 	"weir/topology/event"
@@ -45,6 +47,32 @@ func (u *usedRates) record(x query.Exchange) query.Exchange {
 		}
 		return used.rate, used.known
 	}}
+}
+
+// savedRate is a rate that stored cases were converted at.
+type savedRate struct {
+	Currency string
+	At       event.UnixMilli
+	Rate     int64
+	Known    bool
+}
+
+func (u *usedRates) saved() (all []savedRate) {
+	for key, used := range u.rates {
+		all = append(all, savedRate{key.currency, used.at, int64(used.rate), used.known})
+	}
+	slices.SortFunc(all, func(a, b savedRate) int {
+		return cmp.Or(cmp.Compare(a.At, b.At), cmp.Compare(a.Currency, b.Currency))
+	})
+	return all
+}
+
+// areCurrent reports whether an exchange still has the saved rates. It must have rates if any were saved.
+func areCurrent(saved []savedRate, x query.Exchange) bool {
+	return !slices.ContainsFunc(saved, func(was savedRate) bool {
+		rate, known := x.Rate(was.Currency, was.At)
+		return int64(rate) != was.Rate || known != was.Known
+	})
 }
 
 // areOutdated reports whether a remembered rate has changed.

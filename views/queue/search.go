@@ -3,6 +3,7 @@ package queue
 import (
 	"bytes"
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 
@@ -97,6 +98,9 @@ func (x *index) search(f *Filter) *Answer {
 	a := &Answer{Counts: TabCounts{Assigned: map[string]int{}}}
 	sum, rank := newTotal(x), rankings[f.sort]
 	var best []ranked // sorted, with one more than a page, to know whether there is another
+	if f.skipsDecided() {
+		a.Counts.Decided = len(x.entries) - len(x.undecided)
+	}
 	x.each(f, func(e *Entry) {
 		if a.Counts.add(e); !f.matchesTab(e) {
 			return
@@ -121,7 +125,8 @@ func (x *index) search(f *Filter) *Answer {
 	return a
 }
 
-// each calls fn for the cases that match a filter, ignoring status and assignee.
+// each calls fn for the cases that match a filter, ignoring status and assignee. It visits no decided case if the filter
+// skips them, and only the named cases if it names alerts or orders.
 func (x *index) each(f *Filter, fn func(*Entry)) {
 	alerts, orders, ordersAsEntities := set{}, set{}, set{}
 	for _, id := range f.alert {
@@ -136,13 +141,29 @@ func (x *index) each(f *Filter, fn func(*Entry)) {
 		}
 	}
 	matchesText := x.textMatcher(f.text, f.hadMask)
-	for _, e := range x.entries {
+	candidates := slices.Values(x.entries)
+	switch {
+	case f.skipsDecided():
+		candidates = maps.Keys(x.undecided)
+	case len(f.alert) > 0:
+		candidates = maps.Keys(alerts)
+	case len(f.order) > 0:
+		candidates = maps.Keys(orders)
+	}
+	for e := range candidates {
 		if (len(f.alert) == 0 || alerts.has(e)) && (len(f.order) == 0 || orders.has(e)) && f.matchesAlerts(e) &&
 			(len(f.entity) == 0 || ordersAsEntities.has(e) || slices.ContainsFunc(f.entity, e.involves)) &&
 			(f.text == "" || matchesText(e)) {
 			fn(e)
 		}
 	}
+}
+
+// skipsDecided reports whether a filter lists no decided case, and has nothing that would change their count.
+func (f *Filter) skipsDecided() bool {
+	listsDecided := func(status string) bool { return status == decided || isDecided(status) }
+	return len(f.status) > 0 && !slices.ContainsFunc(f.status, listsDecided) && f.text == "" && f.reopened == "" &&
+		len(f.severity)+len(f.rule)+len(f.typology)+len(f.entity)+len(f.alert)+len(f.order) == 0
 }
 
 // bitOf hashes an id to one of 64 bits. A case without that bit can't have the id, which rules out most cases cheaply.

@@ -28,6 +28,10 @@ const (
 	watchedFor = time.Minute
 	// syncWait limits how long Sync waits.
 	syncWait = 20 * time.Second
+	// A probe waits for probeWait, so that a server with few cases is ready at the first one. A server that can't start
+	// joining within blockedFor, as in a backlog, is ready without cases.
+	probeWait  = 500 * time.Millisecond
+	blockedFor = 5 * time.Second
 )
 
 // Config holds the dependencies of a Service.
@@ -38,6 +42,9 @@ type Config struct {
 	// Rules returns the rules in force, and Lists has the entries added at runtime. Either may be nil.
 	Rules func() rulebook.Book
 	Lists *lists.Table
+	// Dir is the folder in which cases outlive a restart; without it, they don't. Program identifies this build of weir,
+	// because another may join them differently.
+	Dir, Program string
 	// OnChange, if set, is called after cases have changed. It must not block.
 	OnChange func()
 	Logger   *slog.Logger
@@ -47,13 +54,19 @@ type Config struct {
 
 // Service keeps all cases in memory. Its methods may be called concurrently.
 type Service struct {
-	cfg     Config
-	start   func()
-	release func()             // closes tried
-	wanted  chan struct{}      // closed by the first request
-	tried   chan struct{}      // closed after the first update, unless that only waited for the index of orders
-	syncs   chan chan struct{} // each is closed after the next update
-	askedAt atomic.Int64       // the time of the last request, in Unix milliseconds
+	cfg        Config
+	start      func()
+	release    func() // closes tried
+	noteJoined func()
+	wanted     chan struct{}      // closed by the first request
+	tried      chan struct{}      // closed once there are cases, or an update after a request has failed
+	syncs      chan chan struct{} // each is closed after the next update
+	askedAt    atomic.Int64       // the time of the last request, in Unix milliseconds
+
+	joined              chan struct{} // closed when there first are cases
+	probedAt            atomic.Int64  // the time of the first call of IsReady, in Unix milliseconds
+	isJoining, isReady  atomic.Bool
+	purgeWanted, purged atomic.Pointer[purge]
 
 	mu      sync.RWMutex
 	index   *index
@@ -75,15 +88,21 @@ func (s State) Meta() query.Meta {
 	return m
 }
 
-// New returns a service that is idle until it is first asked for cases. Run must be running by then.
+// New returns a service that is idle until it is first asked for cases, unless it has stored some. Run must be running
+// by then.
 func New(cfg Config) *Service {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}
 	cfg.Logger = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
-	s := &Service{cfg: cfg, wanted: make(chan struct{}), tried: make(chan struct{}), syncs: make(chan chan struct{})}
+	s := &Service{cfg: cfg, wanted: make(chan struct{}), tried: make(chan struct{}), syncs: make(chan chan struct{}),
+		joined: make(chan struct{})}
 	s.start = sync.OnceFunc(func() { close(s.wanted) })
+	s.noteJoined = sync.OnceFunc(func() { close(s.joined) })
 	s.release = sync.OnceFunc(func() { close(s.tried) })
+	if (&store{dir: cfg.Dir}).exists() { // so that its checkpoint stays recent, and erasures reach it
+		s.start()
+	}
 	return s
 }
 
@@ -116,6 +135,25 @@ func (s *Service) peek(ctx context.Context, fn func(*index)) (State, error) {
 	}
 	fn(s.index)
 	return s.state, nil
+}
+
+// IsReady starts the service, and reports whether a server should take requests as far as cases are concerned. That is
+// so once they have been joined, or if something keeps them from being joined. Once true, it stays so.
+func (s *Service) IsReady() bool {
+	if s.isReady.Load() {
+		return true
+	}
+	s.start()
+	s.probedAt.CompareAndSwap(0, time.Now().UnixMilli())
+	select {
+	case <-s.joined:
+	case <-time.After(probeWait):
+		if s.isJoining.Load() || time.Since(time.UnixMilli(s.probedAt.Load())) < blockedFor {
+			return false
+		}
+	}
+	s.isReady.Store(true)
+	return true
 }
 
 // State returns the current state.
@@ -161,7 +199,8 @@ func unpackAll(entries []*Entry) []*Entry {
 	return entries
 }
 
-// Sync waits until the cases reflect all changes that the tables have reported. It fails if they may be incomplete.
+// Sync waits until the cases, also large ones, reflect all changes that the tables have reported. It fails if they may
+// be incomplete.
 func (s *Service) Sync(ctx context.Context) error {
 	if _, err := s.State(ctx); err != nil {
 		return err
@@ -199,28 +238,38 @@ func (s *Service) Run(ctx context.Context) error {
 	take, stop := s.cfg.Tables.Watch()
 	defer stop()
 	u := &updater{Service: s, source: &source{ctx: ctx, tables: s.cfg.Tables},
-		trusted: newTrusted(s.cfg.Rules, s.cfg.Lists)}
+		trusted: newTrusted(s.cfg.Rules, s.cfg.Lists), unread: map[string]bool{}}
+	if _, ok := s.cfg.Tables.(resumable); ok && s.cfg.Dir != "" {
+		files := &store{dir: s.cfg.Dir, log: s.cfg.Logger}
+		defer files.close() // the next start checks the files
+		u.store, u.mayResume = files, files.exists()
+	}
+	err := errJoining
 	for waiting := []chan struct{}(nil); ctx.Err() == nil; {
 		began := time.Now()
-		var err error
-		if panics.Contain(s.cfg.Logger, panics.Cases, func() { err = u.update(ctx, take) }) {
+		if panics.Contain(s.cfg.Logger, panics.Cases, func() { err = u.update(ctx, take, len(waiting) > 0) }) {
 			err, u.joiner = errPanicked, nil // its state can't be trusted
 		}
 		rest := max(s.cfg.Budget.Spend(time.Since(began)), minRest)
-		if errors.Is(err, errIndexing) {
+		if errors.Is(err, errIndexing) || u.builtLarge { // only the large cases rest, so that small ones needn't wait
 			rest = minRest
 		}
 		if err != nil && ctx.Err() == nil && s.fail(err) {
 			rest = max(rest, retryAfter)
 		}
-		if !errors.Is(err, errIndexing) {
+		if err == nil {
+			s.noteJoined()
+		}
+		if err == nil || !errors.Is(err, errIndexing) && s.askedAt.Load() != 0 { // the first request still waits
 			s.release()
 		}
 		for _, done := range waiting {
 			close(done)
 		}
+		u.keep(ctx, err == nil, false)
 		waiting = s.rest(ctx, rest)
 	}
+	u.keep(context.WithoutCancel(ctx), err == nil, true)
 	return nil
 }
 

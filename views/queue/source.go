@@ -2,6 +2,7 @@ package queue
 
 import (
 	"context"
+	"time"
 
 	"weir/topology/table"
 	"weir/views/links"
@@ -34,6 +35,21 @@ type lagging interface {
 type lazy interface {
 	// Hurry asks for the links of the orders that have arrived, without waiting for them.
 	Hurry()
+}
+
+// resumable is implemented by Tables that can tell what has changed while the server was down.
+type resumable interface {
+	// Checkpoint returns how far the changes that were last taken reach, and a time before which they include everything.
+	// It returns a *query.NotReadyError if tables or links have been incomplete since just before that take.
+	Checkpoint(ctx context.Context) (checkpoint []byte, asOf time.Time, err error)
+	// ChangedSince passes on each order (order:id) that has changed since a checkpoint, and the order's entities.
+	ChangedSince(ctx context.Context, checkpoint []byte, touch func(entity string)) error
+}
+
+// selective is implemented by Tables that report changes only to what has been read.
+type selective interface {
+	// WatchEntity makes an order (order:id) or entity count as read.
+	WatchEntity(entity string)
 }
 
 // Changes lists the rows that have changed.

@@ -5,6 +5,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/cespare/xxhash/v2"
+
 	"weir/topology/event"
 	"weir/topology/lists"
 	"weir/topology/rule"
@@ -24,6 +26,7 @@ type trusted struct {
 	edited   atomic.Bool     // a stored entry has changed
 	declared string          // the list's YAML in the rules
 	expires  event.UnixMilli // when the first entry does; 0 if none does
+	sum      uint64          // of the hashes of the entries
 }
 
 func newTrusted(rules func() rulebook.Book, stored *lists.Table) *trusted {
@@ -61,14 +64,15 @@ func (t *trusted) refresh(now time.Time) bool {
 	}
 	entries := new(lists.Table)
 	t.entries.Store(entries) // first, so that a removal during the scan is noticed
-	t.declared, t.expires = declared, 0
+	t.declared, t.expires, t.sum = declared, 0, 0
 	add := func(e lists.Entry) {
 		if e.List == trustedList && e.Active(now) {
 			entries.Put(e)
+			t.sum += xxhash.Sum64String(e.Entity)
 			t.expires = min(cmp.Or(t.expires, e.Until), cmp.Or(e.Until, t.expires))
 		}
 	}
-	for _, written := range declaredEntries(&book) {
+	for _, written := range declaredEntries(declared) {
 		until, _ := event.ParseTime(written.Until, event.Zone{Location: time.UTC})
 		if prefix, ok := event.ParseRange(event.Unpaste(written.Value)); ok && !prefix.IsSingleIP() {
 			add(lists.Entry{List: trustedList, Entity: "ip:" + prefix.Masked().String(), Until: until})
@@ -86,13 +90,14 @@ func (t *trusted) refresh(now time.Time) bool {
 	return true
 }
 
-func declaredEntries(book *rulebook.Book) []rule.ListEntry {
-	if d, err := book.Parse(); err == nil { // rules in force are valid
-		for _, l := range d.Lists {
-			if l.Name == trustedList {
-				return l.Entries
-			}
-		}
+// declaredEntries returns the entries in the list's YAML. It doesn't parse the other rules, which takes much longer.
+func declaredEntries(yaml string) []rule.ListEntry {
+	if yaml == "" {
+		return nil
+	}
+	book := rulebook.Book{Document: rulebook.Document{Lists: []rulebook.Definition{{Name: trustedList, YAML: yaml}}}}
+	if d, err := book.Parse(); err == nil && len(d.Lists) > 0 { // rules in force are valid
+		return d.Lists[0].Entries
 	}
 	return nil
 }

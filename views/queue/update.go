@@ -3,6 +3,7 @@ package queue
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -22,6 +23,14 @@ const (
 	shelveEvery = 10 * time.Second
 )
 
+// After large cases were rebuilt, their next changes are collected for restPerOrder for each of their orders. That makes
+// an order cost the same in a ring of any size. On a slow machine, they rest until they have taken a tenth of the time.
+const (
+	restPerOrder = 400 * time.Microsecond
+	restPerWork  = 9
+	maxLargeRest = time.Minute
+)
+
 // updater holds what only the goroutine of Run uses.
 type updater struct {
 	*Service
@@ -32,14 +41,20 @@ type updater struct {
 	base      string // the currency of the joiner's cases
 	indexed   bool   // the index of links has been complete since it last failed
 	shelvedAt time.Time
+	keeper
+
+	largeAt    time.Time       // when large cases may be rebuilt again
+	builtLarge bool            // the last update did that
+	unread     map[string]bool // entities of large cases whose alerts have changed
 
 	// What is left to do, also after a failed update:
 	allAlerts, allOrders bool // read all rows again
 	replaceAll           bool // drop the cases of an earlier joiner
 }
 
-// update applies the changes since the last call.
-func (u *updater) update(ctx context.Context, take func() Changes) (err error) {
+// update applies the changes since the last call. Large cases may have to wait, unless it must be exact.
+func (u *updater) update(ctx context.Context, take func() Changes, isExact bool) (err error) {
+	u.builtLarge = false
 	progress := u.cfg.Tables.Progress() // first, so that the cases are at least as fresh as they claim
 	exchange, err := u.cfg.Exchange()
 	if err != nil {
@@ -57,26 +72,54 @@ func (u *updater) update(ctx context.Context, take func() Changes) (err error) {
 		u.allAlerts, u.allOrders = true, true
 		return cmp.Or(err, errIndexing)
 	}
+	u.isJoining.Store(true)
+	defer u.isJoining.Store(false)
+	if u.mayResume {
+		if err := u.resume(ctx, exchange); err != nil {
+			return err
+		}
+		changes = Changes{}
+	}
+	began := time.Now()
+	isExact = isExact || !began.Before(u.largeAt) || u.mayErase(&changes)
 	u.touchOrders(&changes, exchange)
-	if err := u.readAlerts(ctx, &changes); err != nil {
+	if err := u.readAlerts(ctx, &changes, isExact); err != nil {
 		return err
 	}
-	changed, removed, err := u.joiner.Update()
+	join := u.joiner.UpdateSmall
+	if isExact {
+		join = u.joiner.Update
+	}
+	changed, removed, err := join()
 	if err != nil {
 		return err
 	}
 	u.publish(changed, removed, exchange, State{Partial: !complete, Progress: progress})
+	u.paceLarge(changed, time.Since(began))
 	now := u.cfg.Now()
 	isOpen := func(c *cases.Case) bool { return !isDecided(u.index.find(c.ID).Status) }
 	if tables, ok := u.cfg.Tables.(lazy); ok &&
 		(now.Sub(time.UnixMilli(u.askedAt.Load())) < watchedFor || slices.ContainsFunc(changed, isOpen)) {
 		tables.Hurry()
 	}
-	if now.Sub(u.shelvedAt).Abs() >= shelveEvery {
+	if isExact && now.Sub(u.shelvedAt).Abs() >= shelveEvery {
 		u.shelvedAt = now
 		u.shelve(now)
 	}
 	return nil
+}
+
+// paceLarge sets when large cases may be rebuilt again, if an update has just built some.
+func (u *updater) paceLarge(changed []*cases.Case, took time.Duration) {
+	large, all := u.joiner.LargeOrders(), 0
+	if u.builtLarge = large > 0; !u.builtLarge {
+		return
+	}
+	for _, c := range changed {
+		all += len(c.Orders)
+	}
+	cost := took / time.Duration(max(all, large)) * time.Duration(large)
+	u.largeAt = time.Now().Add(min(max(time.Duration(large)*restPerOrder, restPerWork*cost), maxLargeRest))
 }
 
 // mayErase reports whether the changes may erase a customer who is in a case.
@@ -95,6 +138,9 @@ func (u *updater) mayErase(c *Changes) bool {
 
 // dropCases makes requests fail until an update succeeds, because the old cases would still show an erased customer.
 func (u *updater) dropCases() {
+	if u.joiner != nil {
+		u.dropStore()
+	}
 	if u.joiner = nil; u.index == nil {
 		return
 	}
@@ -133,13 +179,12 @@ func (u *updater) touchOrders(c *Changes, exchange query.Exchange) {
 	now := u.cfg.Now()
 	if u.trusted.refresh(now) || u.rates.areOutdated(exchange, now) || exchange.Base != u.base || u.joiner == nil ||
 		u.allOrders || c.AllOrders {
-		options := cases.Options{Exchange: u.rates.record(exchange), Trusted: u.trusted.has,
-			Alerts: u.cfg.Tables.Alerts}
-		if u.base, u.allOrders = exchange.Base, false; u.joiner != nil {
-			u.joiner.Reset(options)
+		if u.allOrders = false; u.joiner != nil {
+			u.joiner.Reset(u.options(exchange))
 			return
 		}
-		u.joiner, u.allAlerts, u.replaceAll = cases.NewJoiner(u.source, options), true, true
+		u.dropStore()
+		u.joiner, u.allAlerts, u.replaceAll = cases.NewJoiner(u.source, u.options(exchange)), true, true
 		return
 	}
 	if c.AllRows {
@@ -153,12 +198,26 @@ func (u *updater) touchOrders(c *Changes, exchange query.Exchange) {
 	}
 }
 
+// options returns the options for a joiner that starts over, and notes the currency and rates that it uses.
+func (u *updater) options(exchange query.Exchange) cases.Options {
+	u.base = exchange.Base
+	return cases.Options{Exchange: u.rates.record(exchange), Trusted: u.trusted.has, Alerts: u.cfg.Tables.Alerts,
+		Saves: u.store != nil}
+}
+
 // readAlerts passes the changed rows to the joiner. If it fails, the next call reads all rows.
-func (u *updater) readAlerts(ctx context.Context, c *Changes) (err error) {
+func (u *updater) readAlerts(ctx context.Context, c *Changes, isExact bool) (err error) {
 	defer func() { u.allAlerts = err != nil }()
+	if isExact && len(u.unread) > 0 {
+		c.Alerts, u.unread = slices.AppendSeq(c.Alerts, maps.Keys(u.unread)), map[string]bool{}
+	}
 	if !u.allAlerts && !c.AllAlerts {
 		slices.Sort(c.Alerts) // neighbours share a block on disk
-		for _, entity := range c.Alerts {
+		for _, entity := range slices.Compact(c.Alerts) {
+			if !isExact && u.joiner.Postpone(entity) {
+				u.unread[entity] = true
+				continue
+			}
 			row, err := u.cfg.Tables.Alerts(entity)
 			if err != nil {
 				return err
@@ -184,7 +243,7 @@ func (u *updater) readAlerts(ctx context.Context, c *Changes) (err error) {
 func (u *updater) publish(changed []*cases.Case, removed []string, exchange query.Exchange, state State) {
 	now, x := u.cfg.Now(), u.index // only this goroutine writes, so it can read without the lock
 	if u.replaceAll {
-		x = newIndex()
+		x, u.restored = withRestored(u.restored, now), nil
 	}
 	entries := make([]*Entry, len(changed))
 	for i, c := range changed {

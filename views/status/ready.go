@@ -117,8 +117,12 @@ func (s *Routes) readiness(in *readyInput) (ready bool, missing string) {
 	} else if in.Kafka != optional || !s.wasReady.Load() || s.KafkaAway == nil || !s.KafkaAway() {
 		return false, missing
 	}
-	if cmp.Or(in.Facts, in.Kafka) != optional && !s.hadFacts.Load() {
+	switch {
+	case cmp.Or(in.Facts, in.Kafka) == optional:
+	case !s.hadFacts.Load():
 		return false, "the store of facts is still being filled, so cases and reports are incomplete"
+	case s.CasesReady != nil && !s.CasesReady():
+		return false, "alerts are still being joined into cases"
 	}
 	return true, ""
 }

@@ -35,6 +35,7 @@ type Routes struct {
 	Topology  topology.Graph
 
 	FactsComplete func() bool       // may be nil
+	CasesReady    func() bool       // may be nil; only asked once tables and facts are ready
 	LagHistory    func() []LagPoint // may be nil
 
 	wasReady, hadFacts atomic.Bool

@@ -30,7 +30,8 @@ type store struct {
 }
 
 var stores = []store{
-	{fate: purged, files: `topology/broker topology/engine views/assessments/store.go internal/figures/facts/store`},
+	{fate: purged, files: `topology/broker topology/engine views/assessments/store.go internal/figures/facts/store
+		views/queue/store.go`},
 	{fate: follows, memory: `topology/engine topology/lists.Table topology/lists.shard topology/rule.storedLists
 		topology/rule.Current topology/metric.Current processors/orders.sets
 		topology/erasure.Requests internal/figures/derived internal/fraud/rules.NoiseWatch

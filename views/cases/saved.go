@@ -1,0 +1,181 @@
+package cases
+
+import (
+	"slices"
+
+	"weir/internal/support/packing"
+	"weir/topology/event"
+)
+
+// journal is the difference between the joiner's valid results and the records that were saved.
+type journal struct {
+	unsaved    map[*watch]unsaved
+	obsolete   []uint64 // records
+	lastRecord uint64
+}
+
+// unsaved is what a record needs, and its result doesn't keep.
+type unsaved struct {
+	reads []ref
+	cases []*Case
+}
+
+// record is a region or a lasting memo, with everything that it has read. So it stays valid for as long as none of that
+// changes, whatever becomes of other regions.
+type record struct {
+	Reads []savedRead
+
+	Cases []*Case
+	Rows  map[string]int64 // the checksum of each entity's alerts
+
+	Fact  savedRead // what a memo is about; empty for a region
+	Value savedValue
+}
+
+type savedRead struct {
+	Entity             string
+	Aspect             int
+	TakenOver, BustOut bool // for itsAlerts
+}
+
+// savedValue has the fields of all kinds of memos.
+type savedValue struct {
+	IsShared, IsEstablished, TakenOver, BustOut bool
+
+	Hub                string
+	Users, Established int
+
+	First, Last map[string]event.UnixMilli
+}
+
+func (j *Joiner) toSave(w *watch, reads []ref, cases []*Case) {
+	if !j.options.Saves {
+		return
+	}
+	if j.unsaved == nil {
+		j.unsaved = map[*watch]unsaved{}
+	}
+	j.unsaved[w] = unsaved{slices.Clone(reads), cases} // without the room that repeated reads took
+}
+
+// unsave notes that a result is no longer valid.
+func (j *Joiner) unsave(w *watch) {
+	if delete(j.unsaved, w); w.record != 0 {
+		j.obsolete, w.record = append(j.obsolete, w.record), 0
+	}
+}
+
+// Save passes on the records that are new since the last call, and nil for those to delete. An id is never written
+// twice. Call it right after a successful update. Whatever UpdateSmall has left out isn't saved, and is joined again
+// after a Restore.
+func (j *Joiner) Save(write func(id uint64, data []byte)) {
+	for _, id := range j.obsolete {
+		write(id, nil)
+	}
+	for w, u := range j.unsaved {
+		rec := record{Cases: u.cases, Reads: make([]savedRead, len(u.reads))}
+		for i, read := range u.reads {
+			rec.Reads[i] = j.savedRead(read)
+		}
+		switch result := w.result.(type) {
+		case *region:
+			rec.Rows = j.checksums(result)
+		case *memo:
+			rec.Fact, rec.Value = j.savedRead(result.ref), savedValueOf(result.value)
+		}
+		j.lastRecord++
+		w.record = j.lastRecord
+		write(w.record, packing.Marshal(rec))
+	}
+	j.unsaved, j.obsolete = nil, nil
+}
+
+func (j *Joiner) savedRead(r ref) savedRead {
+	read := savedRead{Entity: r.entity, Aspect: int(r.aspect())}
+	if s := j.suspicions[r.entity]; aspect(read.Aspect) == itsAlerts {
+		read.TakenOver, read.BustOut = s.takenOver, s.bustOut
+	}
+	return read
+}
+
+// checksums returns the checksum of the alerts that a region has of each entity.
+func (j *Joiner) checksums(r *region) map[string]int64 {
+	sums := map[string]int64{}
+	for _, entity := range r.shelved {
+		sums[entity] = int64(j.shelved[entity].sum)
+	}
+	isParked := func(in *input) bool { return in.region != r }
+	for _, in := range r.alerts {
+		if _, ok := sums[in.Entity]; !ok {
+			sums[in.Entity] = int64(checksum(slices.DeleteFunc(slices.Clone(j.alerts[in.Entity]), isParked)))
+		}
+	}
+	return sums
+}
+
+func savedValueOf(value any) savedValue {
+	switch v := value.(type) {
+	case standing:
+		return savedValue{IsEstablished: v.established, TakenOver: v.takenOver, BustOut: v.bustOut}
+	case crowd:
+		return savedValue{Hub: v.hub, Users: v.users, Established: v.established}
+	case *habits:
+		return savedValue{First: v.first, Last: v.last}
+	}
+	return savedValue{IsShared: value.(bool)}
+}
+
+// Restore gives a new joiner a record that the same program saved with the same options, and returns the record's
+// cases. It reads no order, but passes each order and entity that the record has read to the callback.
+//
+// After the last record, touch every order that has changed since the last Save, with its present entities. Then pass
+// all rows of the alerts table to SetAlerts, and nil for the other Entities. The next update corrects the cases. The
+// entities that an order has lost needn't be touched, because whatever counted on that order has read it.
+func (j *Joiner) Restore(id uint64, data []byte, hasRead func(entity string)) []*Case {
+	rec := packing.Unpack[record](string(data), nil)
+	reads, hasOrder := make([]ref, len(rec.Reads)), false
+	for i, read := range rec.Reads {
+		if reads[i] = aspect(read.Aspect).of(read.Entity); aspect(read.Aspect) == itself {
+			hasRead(read.Entity)
+			hasOrder = hasOrder || kindOf(read.Entity) == kindOrder
+		}
+		if read.TakenOver || read.BustOut {
+			j.suspicions[read.Entity] = suspicion{read.TakenOver, read.BustOut}
+		}
+	}
+	j.lastRecord = max(j.lastRecord, id)
+	if rec.Fact.Entity != "" {
+		m := j.restoreMemo(aspect(rec.Fact.Aspect), rec.Fact.Entity, &rec.Value)
+		j.lasting[m.key], m.watch = m, j.watches.add(m, reads)
+		if m.watch.record = id; !hasOrder { // it has only counted orders, so it wouldn't notice the loss of some
+			m.expire(j)
+		}
+		return nil
+	}
+	r, alerts := new(region), 0
+	for _, c := range rec.Cases {
+		r.caseIDs, r.size, alerts = append(r.caseIDs, c.ID), r.size+len(c.Orders), alerts+len(c.Alerts)
+	}
+	for entity, sum := range rec.Rows {
+		j.shelved[entity], r.shelved = shelvedRow{r, uint64(sum)}, append(r.shelved, entity)
+	}
+	r.size, r.watch = max(r.size, alerts), j.watches.add(r, reads)
+	r.watch.record = id
+	return rec.Cases
+}
+
+func (j *Joiner) restoreMemo(a aspect, entity string, v *savedValue) *memo {
+	m := &memo{ref: a.of(entity)}
+	switch a {
+	case itsSharedID:
+		m.value, m.compute = v.IsShared, func() any { return j.findSharedID(entity) }
+	case itsStanding:
+		m.value = standing{v.IsEstablished, suspicion{v.TakenOver, v.BustOut}}
+		m.compute = func() any { return j.findStanding(entity) }
+	case itsCrowd:
+		m.value, m.compute = crowd{v.Hub, v.Users, v.Established}, func() any { return j.findCrowd(entity) }
+	case itsHabits:
+		m.value, m.compute = &habits{v.First, v.Last}, func() any { return j.findHabits(entity) }
+	}
+	return m
+}
