@@ -319,3 +319,16 @@ func TestADecisionNeverSeesAnOutdatedRing(t *testing.T) {
 		}
 	})
 }
+
+func TestTheFirstRequestAfterAProbeSeesCurrentCases(t *testing.T) {
+	tier.Virtual(t, func(t *testing.T) {
+		s := open(t, queue.Config{})
+		if !s.service.IsReady() {
+			t.Fatal("not ready")
+		}
+		s.suspect("a", "fa", 1, 1)
+		if e, _, err := s.service.Find(t.Context(), "k-a"); e == nil {
+			t.Errorf("no case: %v", err)
+		}
+	})
+}

@@ -22,6 +22,8 @@ const (
 	// After each update the service rests for minRest, or as long as the budget requires.
 	minRest    = 100 * time.Millisecond
 	retryAfter = time.Second
+	// unusedRest replaces minRest until somebody reads cases.
+	unusedRest = time.Second
 	// firstWait is how long a request waits for the first cases, before it is told to retry.
 	firstWait = 2 * time.Second
 	// watchedFor is how long cases count as watched after a request.
@@ -65,6 +67,8 @@ type Service struct {
 
 	joined              chan struct{} // closed when there first are cases
 	probedAt            atomic.Int64  // the time of the first call of IsReady, in Unix milliseconds
+	firstUse            sync.Once
+	isUsed              atomic.Bool // somebody has read cases
 	isJoining, isReady  atomic.Bool
 	purgeWanted, purged atomic.Pointer[purge]
 
@@ -123,6 +127,13 @@ func (s *Service) read(ctx context.Context, fn func(*index)) (State, error) {
 // peek calls fn with the index locked. The first calls wait briefly for it to be built.
 func (s *Service) peek(ctx context.Context, fn func(*index)) (State, error) {
 	s.start()
+	s.firstUse.Do(func() {
+		if s.isUsed.Store(true); s.IsBuilt() { // so far, the cases were updated at leisure
+			soon, cancel := context.WithTimeout(ctx, firstWait)
+			defer cancel()
+			s.awaitUpdate(soon)
+		}
+	})
 	select {
 	case <-s.tried:
 	case <-ctx.Done():
@@ -207,17 +218,7 @@ func (s *Service) Sync(ctx context.Context) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, syncWait)
 	defer cancel()
-	if tables, ok := s.cfg.Tables.(lagging); ok {
-		tables.CatchUp(ctx)
-	}
-	done := make(chan struct{})
-	select {
-	case s.syncs <- done:
-	case <-ctx.Done():
-	}
-	select {
-	case <-done:
-	case <-ctx.Done():
+	if !s.awaitUpdate(ctx) {
 		return errJoining
 	}
 	s.mu.RLock()
@@ -228,7 +229,25 @@ func (s *Service) Sync(ctx context.Context) error {
 	return nil
 }
 
-// Run keeps the cases up to date, from the first request until ctx ends.
+// awaitUpdate asks for an exact update with current links, and reports whether it ended before ctx.
+func (s *Service) awaitUpdate(ctx context.Context) bool {
+	if tables, ok := s.cfg.Tables.(lagging); ok {
+		tables.CatchUp(ctx)
+	}
+	done := make(chan struct{})
+	select {
+	case s.syncs <- done:
+	case <-ctx.Done():
+	}
+	select {
+	case <-done:
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}
+
+// Run keeps the cases up to date, from the first request or probe until ctx ends.
 func (s *Service) Run(ctx context.Context) error {
 	select {
 	case <-ctx.Done():
@@ -253,6 +272,9 @@ func (s *Service) Run(ctx context.Context) error {
 		rest := max(s.cfg.Budget.Spend(time.Since(began)), minRest)
 		if errors.Is(err, errIndexing) || u.builtLarge { // only the large cases rest, so that small ones needn't wait
 			rest = minRest
+		}
+		if err == nil && !s.isUsed.Load() && u.pendingPurge() == nil {
+			rest = max(rest, unusedRest)
 		}
 		if err != nil && ctx.Err() == nil && s.fail(err) {
 			rest = max(rest, retryAfter)

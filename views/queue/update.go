@@ -98,7 +98,7 @@ func (u *updater) update(ctx context.Context, take func() Changes, isExact bool)
 	u.paceLarge(changed, time.Since(began))
 	now := u.cfg.Now()
 	isOpen := func(c *cases.Case) bool { return !isDecided(u.index.find(c.ID).Status) }
-	if tables, ok := u.cfg.Tables.(lazy); ok &&
+	if tables, ok := u.cfg.Tables.(lazy); ok && u.isUsed.Load() &&
 		(now.Sub(time.UnixMilli(u.askedAt.Load())) < watchedFor || slices.ContainsFunc(changed, isOpen)) {
 		tables.Hurry()
 	}
