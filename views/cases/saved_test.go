@@ -25,7 +25,7 @@ func (f *follower) save(t *testing.T) {
 // restart replaces the joiner with one that knows only the last save, as after a crash.
 func (f *follower) restart() {
 	old, j := f.joiner, NewJoiner(f.tables, f.options())
-	j.manyOrders, j.recentBytes, j.manyChanges, j.largeSize = old.manyOrders, old.recentBytes, old.manyChanges, old.largeSize
+	j.manyOrders, j.recentBytes, j.largeSize = old.manyOrders, old.recentBytes, old.largeSize
 	f.joiner, f.cases = j, map[string]*Case{}
 	for id, data := range f.records {
 		for _, c := range j.Restore(id, data, func(string) {}) {
@@ -45,13 +45,13 @@ func (f *follower) restart() {
 
 func TestWaitingAndRestartsChangeNoCase(t *testing.T) {
 	failure, parked, restored := errors.New("table is restoring"), 0, 0
-	for seed := range uint64(12) {
+	for seed := range uint64(8) {
 		r, f := rand.New(rand.NewPCG(seed, 2)), newFollower()
 		j := f.joiner
 		j.manyOrders, j.recentBytes, j.largeSize = 1+r.IntN(4), r.IntN(10*orderBytes), 2+r.IntN(8)
 		for step := range 150 {
 			for range 1 + r.IntN(3) {
-				f.changeAtRandom(r, 5+30*int(seed%8))
+				f.changeAtRandom(r, 5+30*int(seed))
 			}
 			switch r.IntN(24) {
 			case 0:

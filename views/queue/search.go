@@ -125,8 +125,8 @@ func (x *index) search(f *Filter) *Answer {
 	return a
 }
 
-// each calls fn for the cases that match a filter, ignoring status and assignee. It visits no decided case if the filter
-// skips them, and only the named cases if it names alerts or orders.
+// each calls fn for the cases that match a filter, ignoring status and assignee. It visits no decided case if the
+// filter skips them, and only the named cases if it names alerts or orders.
 func (x *index) each(f *Filter, fn func(*Entry)) {
 	alerts, orders, ordersAsEntities := set{}, set{}, set{}
 	for _, id := range f.alert {

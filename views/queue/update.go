@@ -23,8 +23,9 @@ const (
 	shelveEvery = 10 * time.Second
 )
 
-// After large cases were rebuilt, their next changes are collected for restPerOrder for each of their orders. That makes
-// an order cost the same in a ring of any size. On a slow machine, they rest until they have taken a tenth of the time.
+// After large cases were rebuilt, their next changes are collected for restPerOrder for each of their orders. So
+// during an attack, an order costs the same in a ring of any size. On a slow machine, they rest until they have taken a
+// tenth of the time.
 const (
 	restPerOrder = 400 * time.Microsecond
 	restPerWork  = 9
