@@ -18,8 +18,8 @@ func (w *workloadFlag) String() string { return string(*w) }
 func (w *workloadFlag) Type() string   { return "metrics" }
 func (w *workloadFlag) Set(text string) error {
 	if !bench.IsWorkload(text) {
-		return errors.New("must be w, rekeyed, default, shop, history, fleet, questions, speed, scale, board or all " +
-			"(see weir bench --help)")
+		return errors.New("must be w, rekeyed, default, shop, history, fleet, questions, speed, scale, board, joining " +
+			"or all (see weir bench --help)")
 	}
 	*w = workloadFlag(text)
 	return nil
@@ -71,6 +71,7 @@ figures exclude startup and the first third of the events. Machines vary, so com
 		"history (a year of orders into weir up), fleet (order lookups on four instances and two view servers), "+
 		"questions (queries on stored orders, against DuckDB), speed (several instances, and delays), "+
 		"scale (history, view servers and stored orders), board (twelve live panels), "+
+		"joining (new view servers beside a running one), "+
 		"all (every other performance goal, in one table)")
 	return c
 }

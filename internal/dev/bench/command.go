@@ -22,6 +22,7 @@ const (
 	benchSpeed   = "speed"   // --config value: scaling and delay
 	benchScale   = "scale"   // --config value: what history, a live stream and stored orders cost
 	benchBoard   = "board"   // --config value: a board of twelve panels on weir up
+	benchJoining = "joining" // --config value: new view servers beside a running one
 	benchReaders = 10_000    // websockets, unless --clients is set
 	benchQueries = 1_000     // queries per second, unless --queries is set
 
@@ -32,7 +33,7 @@ const (
 // IsWorkload reports whether Run knows a workload.
 func IsWorkload(name string) bool {
 	return slices.Contains([]string{"w", benchRekeyed, "default", Shop, benchHistory, benchFleet, benchQuestions,
-		benchSpeed, benchScale, benchBoard, benchAll}, name)
+		benchSpeed, benchScale, benchBoard, benchJoining, benchAll}, name)
 }
 
 // runner is one run of `weir bench`.
@@ -75,6 +76,8 @@ func (r *runner) choose(workload string) (measure func(context.Context) error, n
 		return func(ctx context.Context) error { return r.printGoals(measureSpeed(ctx, r)) }, true
 	case workload == benchScale:
 		return func(ctx context.Context) error { return r.printGoals(measureScale(ctx, r)) }, true
+	case workload == benchJoining:
+		return func(ctx context.Context) error { return r.printGoals(measureJoining(ctx, r)) }, true
 	case workload == benchFleet:
 		return r.runFleet, true
 	}

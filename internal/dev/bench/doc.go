@@ -26,6 +26,7 @@
 //	speed.go, speed_report.go,
 //	peer_live.go                         scaling and delay in rounds, beside another version and Kafka Streams
 //	scale.go, serving.go, stored.go      what history, a live stream and stored orders cost, beside another version
+//	joining.go                           new view servers beside a running one
 //	counts.go                            work that doesn't depend on the machine
 //	goals.go                             the suite that measures every goal in one run
 //	goals_backlog.go, goals_live.go,
