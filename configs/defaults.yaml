@@ -184,6 +184,7 @@ remote_tables:
   listen: ""                    # on weir process, such as :9200
   advertise: ""                 # host or host:port; "": the address in listen, or the host name
   secret_file: ""               # the same on all instances and view servers
+  serve_listen: ""              # on weir serve, such as :9300; new view servers then copy from running ones
 
 serve:
   listen: 127.0.0.1:8080

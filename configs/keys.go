@@ -320,6 +320,9 @@ var keys = []Key{
 		Help: "host or host:port at which view servers reach that address (default: its host, or the host name)"},
 	{Path: "remote_tables.secret_file",
 		Help: "file with the secret that instances and view servers share, of at least 32 characters"},
+	{Path: "remote_tables.serve_listen",
+		Help: "address at which weir serve offers its facts and tables to new view servers; " +
+			"it then also copies theirs (default: none)"},
 	{Path: "process.listen", Flag: "listen", On: []string{"process", "sink"},
 		Help: "listen address for /metrics, /healthz, /readyz and /debug/pprof (default: none)"},
 	{Path: "process.tokens_file",
@@ -410,7 +413,8 @@ var keys = []Key{
 		Help: "a Flink program to compare on the same events, with the same arguments as --peer; " +
 			"its results must equal weir's (default: none)"},
 	{Path: "bench.beside", Flag: "beside", On: []string{"bench"},
-		Help: "with --config speed or scale, another weir binary to measure in turn with this one (default: none)"},
+		Help: "with --config speed, scale or joining, another weir binary to measure in turn with this one " +
+			"(default: none)"},
 	{Path: "bench.clickhouse", Flag: "with-clickhouse", On: []string{"bench"}, Secret: true,
 		Help: "with --config scale, a ClickHouse URL; each run adds a number to the database's name, and leaves it " +
 			"there (default: none)"},

@@ -48,7 +48,7 @@ func (l *Loaded) Validate() error {
 	for _, path := range []string{"serve.listen", "up.kafka_listen"} {
 		fail(path, checkListen(field(&l.Config, path).String()))
 	}
-	for _, path := range []string{"process.listen", "remote_tables.listen"} {
+	for _, path := range []string{"process.listen", "remote_tables.listen", "remote_tables.serve_listen"} {
 		if text := field(&l.Config, path).String(); text != "" {
 			fail(path, checkListen(text))
 		}

@@ -77,7 +77,7 @@ func (f *Facts) Run(ctx context.Context) (err error) {
 		return errors.New("the store of facts has no folder; set Deps.FactsDir")
 	}
 	deriver := stored.NewDeriver()
-	s, err := store.Open(store.Config{Dir: f.orders.deps.FactsDir, Schema: deriver.Schema(), Logger: f.log,
+	s, err := f.openStore(ctx, store.Config{Dir: f.orders.deps.FactsDir, Schema: deriver.Schema(), Logger: f.log,
 		Content: fmt.Sprint(stored.Version)})
 	if err != nil {
 		return err

@@ -35,6 +35,8 @@ type batchKey struct {
 type batchRow struct {
 	batchKey
 	value []byte // a copy, because a record keeps its whole fetch in memory
+
+	wasErased bool // the order was erased, and then deleted
 }
 
 func (b *factsBatch) isFull() bool { return len(b.rows) >= batchOrders || b.bytes >= batchBytes }
@@ -50,6 +52,7 @@ func (b *factsBatch) add(r *kgo.Record, isArchived bool) {
 		b.rows = append(b.rows, batchRow{batchKey: key})
 	}
 	row := &b.rows[i]
+	row.wasErased = row.wasErased || r.Value == nil && isErased(row.value)
 	b.bytes += len(r.Value) - len(row.value)
 	if row.value = append(row.value[:0], r.Value...); r.Value == nil {
 		row.value, b.needsArchive = nil, b.needsArchive || !isArchived
@@ -64,7 +67,7 @@ func (f *factsFeed) Add(r *kgo.Record) (isFull bool) {
 	if r.Key[0] != 0 {
 		// An erased row is stored even if it is replaced, because that is what schedules a purge.
 		isArchived := r.Topic != f.orders.table
-		if isArchived || !f.replaced.has(r) || f.isComplete && isErased(r.Value) {
+		if isArchived || !f.replaced.has(r) || (f.isComplete || f.isResumed) && isErased(r.Value) {
 			f.batch.add(r, isArchived)
 		}
 	} else if n, ok := orders.ParseArchiveNote(r.Key, r.Value); ok {
@@ -91,7 +94,7 @@ func (f *factsFeed) apply() (changes []store.Change, err error) {
 			if c = changeOf(row, derive); !yield(&c) {
 				return
 			}
-			if c.Replaced && (row.isArchived || isErased(row.value)) {
+			if c.Replaced && (row.isArchived || row.wasErased || isErased(row.value)) {
 				f.at.noteErasure(time.Now())
 			}
 			if c.Facts, c.Derive = nil, nil; !row.isArchived {

@@ -1,9 +1,30 @@
 package views
 
 import (
+	"encoding/json"
+	"errors"
+	"fmt"
 	"testing"
 	"time"
+
+	"weir/internal/figures/facts/store"
+	"weir/internal/figures/facts/stored"
 )
+
+// PurgesSoon reports whether the closed store in a folder has an erasure to purge within minutes.
+func PurgesSoon(t *testing.T, dir string) bool {
+	s, err := store.Open(store.Config{Dir: dir, Schema: stored.NewDeriver().Schema(),
+		Content: fmt.Sprint(stored.Version)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var at factsCheckpoint
+	saved, err := s.Checkpoint()
+	if err = errors.Join(err, json.Unmarshal(saved, &at), s.Close()); err != nil {
+		t.Fatal(err)
+	}
+	return at.isPurgeDue(time.Now().Add(2*factsPurgeDelay)) || at.PurgedErasures > 0
+}
 
 func TestLaterErasuresDoNotPostponeAPurgeOfFacts(t *testing.T) {
 	var at factsCheckpoint

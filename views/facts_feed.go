@@ -54,6 +54,7 @@ type factsFeed struct {
 	replaced           replacedRecords // set only during a long round
 	hasGaps            bool            // records were skipped, and those that replace them may not be stored yet
 	isComplete         bool
+	isResumed          bool // it began with stored rows, from before a restart or from another server
 	isLoading          bool // it has waited for history, and that isn't over or isn't stored yet
 	tableRuns          int64
 	checkedAt, savedAt time.Time
@@ -95,7 +96,7 @@ func (f *factsFeed) follow(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if saved != nil && json.Unmarshal(saved, &f.at) != nil {
+	if f.isResumed = saved != nil; f.isResumed && json.Unmarshal(saved, &f.at) != nil {
 		return fmt.Errorf("%w: its checkpoint is unreadable", errFactsOutdated)
 	}
 	kafka := f.orders.deps.Kafka

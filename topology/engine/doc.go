@@ -99,6 +99,7 @@
 //	seed.go            fills a new copy from an instance, instead of the whole changelog
 //	border.go          finds transaction boundaries in a changelog; StoreRows
 //	local.go           Local: a database for a view that follows a topic without goka
+//	handover.go        copies a database's files from one view server to another
 //
 // Monitoring:
 //

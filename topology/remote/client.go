@@ -34,6 +34,16 @@ func NewClient(config *tls.Config) *Client {
 	}}
 }
 
+// Get requests a path from the process at host:port. The caller must close the response's body.
+func (c *Client) Get(ctx context.Context, address, path string) (*http.Response, error) {
+	target := url.URL{Scheme: "https", Host: address, Path: path}
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, target.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+	return c.transport.RoundTrip(request)
+}
+
 // Ask sends queries to the instance at host:port, and returns an answer for each. The context must have a deadline.
 func (c *Client) Ask(ctx context.Context, address string, queries ...Query) ([]Answer, error) {
 	var body bytes.Buffer

@@ -16,6 +16,7 @@ import (
 	"weir/internal/figures/metricbook"
 	"weir/internal/fraud/rules"
 	"weir/internal/shops/settings"
+	"weir/internal/support/peers"
 	"weir/processors/orders"
 	"weir/topology"
 	"weir/topology/engine"
@@ -62,6 +63,8 @@ type Deps struct {
 	Address string
 	// Remote is how a view server reads remote tables. If it is nil, the server copies them.
 	Remote *remote.Client
+	// Peers copies the store of facts and the tables between view servers. It may be nil.
+	Peers *peers.Peers
 	// Hurry tells the groups of this process that a verdict or a dashboard is waiting for them. It may be nil.
 	Hurry *engine.Hurry
 	// Demo is that the events are those of a demo shop, which is live as soon as its past is read.

@@ -58,12 +58,15 @@ func openTables(cfg *configs.Config, deps Deps, adm *kadm.Client, copies *engine
 	}
 	return views.Open(views.Deps{Brokers: cfg.Kafka.Brokers, Names: cfg.Names(), Logger: deps.Logger, Copies: copies,
 		Aliases: cfg.Aliases.On, Tracer: deps.Tracer, Kafka: cfg.Kafka, FactsDir: filepath.Join(cfg.ViewsDir(), "facts"),
-		ClickHouse: cfg.ClickHouse, Count: count, Entity: views.ReadEntities(deps.Rules),
+		ClickHouse: cfg.ClickHouse, Peers: deps.Peers, Count: count, Entity: views.ReadEntities(deps.Rules),
 		Options: func(ctx context.Context, table string, partitions int) ([]goka.ViewOption, func()) {
 			vc := engine.ViewConfig{Kafka: cfg.Kafka, DataDir: cfg.ViewsDir(), Logger: deps.Logger, Registry: deps.Registry,
 				Copies: copies, Thrifty: cfg.Kafka.Dial != nil, SeedFrom: deps.Remote, Context: ctx}
 			group, _ := deps.writerOf(cfg, table)
 			vc.IsLarge = group.RemoteTable
+			if deps.Peers != nil {
+				vc.FromPeer = deps.Peers.CopyTable
+			}
 			if deps.readsRemotely(cfg, table) {
 				vc.Remote, vc.CacheBytes = deps.Remote, int(cfg.CacheBytes)
 				vc.Polled = table != cfg.Names().In(topology.TableOrders) // only its changes are of interest

@@ -11,7 +11,7 @@
 //	access.go         API tokens, the audit log, and the link for the first admin
 //	protections.go    keeps sign-in on when a flag or a configuration file is forgotten
 //	trial.go          a backup that was restored as a trial
-//	remote_tables.go  how view servers and instances connect for remote tables
+//	remote_tables.go  how view servers and instances connect, for remote tables and copies of the facts
 //	datafolder.go     locks and watches data folders
 //	health.go         reports that this process runs, and its faults
 //	stages.go         starting and stopping parts

@@ -13,6 +13,7 @@ import (
 func (n *Node) reportHealth(command, name string) step {
 	return func(running context.Context) error {
 		reporter := status.NewReporter(n.Kafka, n.Topic(topology.Health), command, name, n.Logger)
+		reporter.Advertise(n.factsAddress)
 		n.reporter = reporter
 		n.parts.start("health reports", func(ctx context.Context) error {
 			reporter.Run(ctx, n.faults, func() bool { return running.Err() != nil })

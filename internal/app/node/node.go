@@ -42,6 +42,7 @@ type Node struct {
 	demo              *demo.Shop                      // nil: the data folder has no demo shop
 	server            atomic.Pointer[pipeline.Server] // nil until the view server has started
 	reporter          *status.Reporter                // nil until the other parts have started
+	factsAddress      string                          // where other view servers copy the store of facts; "": nowhere
 }
 
 // New returns a Node that hasn't started. Tests may give it a virtual network, and wrap its tasks to inject faults.
@@ -165,7 +166,7 @@ func (n *Node) RunServe(ctx context.Context, started func(dashboard string)) err
 	n.NoteAddresses(n.ViewsDir(), env.Addresses{Brokers: n.Kafka.Brokers, Server: n.addressOf(ln)})
 	n.parts.start("cores", n.tuner().ShareCores)
 	err = inOrder(ctx, n.probeCluster, n.followTrial, n.keepProtections, n.startTraces, n.followIntake,
-		n.reportACLs(configs.ACLsOfServe), n.followSettings, n.followBooks, n.followTokens,
+		n.reportACLs(configs.ACLsOfServe), n.followSettings, n.followBooks, n.followTokens, n.shareFacts,
 		n.reportHealth("serve", n.serverName(ln)))
 	if err != nil {
 		return errors.Join(n.parts.abandon(ctx, err), ln.Close())

@@ -13,10 +13,14 @@ import (
 	"os"
 	"strconv"
 	"strings"
+	"time"
 
 	"weir/configs"
 	"weir/internal/app/env"
 	"weir/internal/app/httpserver"
+	"weir/internal/operate/faults"
+	"weir/internal/support/peers"
+	"weir/topology"
 	"weir/topology/broker"
 	"weir/topology/engine"
 	"weir/topology/remote"
@@ -83,6 +87,47 @@ func (n *Node) openRemoteTables(context.Context) error {
 		n.shared.Remote = remote.NewClient(config)
 	}
 	return err
+}
+
+// shareFacts lets view servers copy each other's facts and tables, if remote_tables.serve_listen is set. Call it before
+// the health reports start, because they publish the address.
+func (n *Node) shareFacts(context.Context) error {
+	if n.RemoteTables.ServeListen == "" || n.ClickHouse.URL != "" {
+		return nil
+	}
+	config, err := RemoteTLS(n.Env)
+	if err != nil {
+		return err
+	}
+	ln, err := httpserver.Listen(broker.Sockets, n.RemoteTables.ServeListen, "remote_tables.serve_listen")
+	if err != nil {
+		return err
+	}
+	host := n.RemoteTables.Advertise
+	if withoutPort, _, err := net.SplitHostPort(host); err == nil { // the port is an instance's
+		host = withoutPort
+	}
+	if n.factsAddress, err = advertisedAddress(host, ln.Addr().(*net.TCPAddr)); err != nil {
+		return cmp.Or(err, ln.Close())
+	}
+	n.shared.Peers = &peers.Peers{Client: remote.NewClient(config), Addresses: n.otherServers, Logger: n.Logger}
+	handler := n.shared.Peers.Handler()
+	n.Logger.Info("offering facts and tables to new view servers", "address", ln.Addr(), "advertised", n.factsAddress)
+	n.parts.start("copies of the facts", func(ctx context.Context) error {
+		return httpserver.ServeTables(ctx, ln, handler, config, n.Logger)
+	})
+	return nil
+}
+
+// otherServers returns where the other running view servers offer their stores of facts. Older releases offer none.
+func (n *Node) otherServers(ctx context.Context) (addresses []string, err error) {
+	reports, err := faults.Read(ctx, n.Kafka, n.Topic(topology.Health).Name)
+	for _, r := range reports {
+		if r.Address != "" && r.Address != n.factsAddress && r.IsRunning(time.Now()) {
+			addresses = append(addresses, r.Address)
+		}
+	}
+	return addresses, err
 }
 
 // RemoteTLS returns the TLS settings with which instances and view servers recognize each other.

@@ -64,7 +64,7 @@ func measureJoining(ctx context.Context, r *runner) (goals *Goals, err error) {
 			r.report(fmt.Sprintf("%s, %s: %s", name, binary, j))
 		}
 	}
-	var own []string // the settings that only this version may know
+	own := []string{"WEIR_REMOTE_TABLES_SERVE_LISTEN=127.0.0.1:0"} // the settings that only this version may know
 	join("first", o.Binary, ours, true, own...)
 	for _, name := range []string{"remote", "copy"} {
 		tables := "WEIR_SERVE_TABLES=" + name

@@ -46,6 +46,7 @@ type Report struct {
 	At        time.Time `json:"at"`
 	StoppedAt time.Time `json:"stopped_at,omitzero"` // of the latest planned stop
 	Faults    []Fault   `json:"faults,omitempty"`
+	Address   string    `json:"address,omitempty"` // where a view server offers its store of facts
 }
 
 func (r *Report) key() string {
@@ -81,7 +82,7 @@ func Read(ctx context.Context, kafka client.Config, topic string) (all []Report,
 // Reporter publishes this process's report. In a view server, it also follows the others'.
 type Reporter struct {
 	all      *compacted.Map[Report]
-	identity Report // only its role and name
+	identity Report // only its role, name and address
 
 	steadySince atomic.Pointer[time.Time] // nil while reports can't be written
 }
@@ -91,6 +92,9 @@ func NewReporter(kafka client.Config, topic client.TopicSpec, role, name string,
 	return &Reporter{all: compacted.NewMap[Report](kafka, topic, "health reports", log),
 		identity: Report{Role: role, Name: name}}
 }
+
+// Advertise adds the address of this view server's store of facts to its reports. Call it before Run.
+func (r *Reporter) Advertise(address string) { r.identity.Address = address }
 
 // Name returns the name under which this process reports.
 func (r *Reporter) Name() string { return r.identity.Name }

@@ -31,7 +31,7 @@ type store struct {
 
 var stores = []store{
 	{fate: purged, files: `topology/broker topology/engine views/assessments/store.go internal/figures/facts/store
-		views/queue/store.go`},
+		views/queue/store.go internal/support/filecopy`},
 	{fate: follows, memory: `topology/engine topology/lists.Table topology/lists.shard topology/rule.storedLists
 		topology/rule.Current topology/metric.Current processors/orders.sets
 		topology/erasure.Requests internal/figures/derived internal/fraud/rules.NoiseWatch
@@ -67,7 +67,7 @@ var stores = []store{
 		views/webhook.turnstile internal/shops/settings views/tokens.Invitation
 		internal/shops/connections internal/shops/ingest.received internal/operate/faults
 		topology/event.declared topology/event.namedZones topology/event/envelope.schemas topology/schema.zones
-		topology/statefile internal/app/rebuild.Tracker internal/app/supervisor`},
+		topology/statefile internal/app/rebuild.Tracker internal/app/supervisor internal/support/peers`},
 	{fate: follows, memory: `views.remoteFacts views.memoryOrders internal/figures/clickhouse/source.Facts`},
 	{fate: impersonal, // generated shops
 		files:  `internal/dev/generate internal/dev/bench views/demo`,

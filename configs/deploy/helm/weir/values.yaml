@@ -73,7 +73,8 @@ serve:
 
 # Let weir serve ask weir process for orders and entities, instead of copying them. See docs/deployment.md.
 remoteTables:
-  # Secret whose key "secret" has at least 32 random characters. Setting it makes weir process answer view servers.
+  # Secret whose key "secret" has at least 32 random characters. Setting it makes weir process answer view servers,
+  # and lets a new view server copy its facts and tables from a running one, instead of filling them from Kafka.
   secret: ""
   # Switch the view servers over. In a running installation, set this in a second upgrade, after secret.
   enabled: false

@@ -23,4 +23,6 @@
 //	snapshot.go   scans
 //	since.go      the difference between two snapshots
 //	picked.go     reads single orders from files
+//	send.go       sends a copy to another server
+//	receive.go    checks and installs such a copy
 package store

@@ -86,8 +86,8 @@ type state struct {
 	ends                 atomic.Pointer[[2]int64] // caches findEnds
 }
 
-// Open opens or creates a store. One that is damaged, or has other columns, is emptied, and so has no checkpoint.
-func Open(cfg Config) (s *Store, err error) {
+// newStore returns a store that hasn't opened its files.
+func newStore(cfg Config) (s *Store) {
 	start := uint64(time.Now().UnixMicro()) // so that versions don't repeat after reopening
 	s = &Store{dir: cfg.Dir, public: cfg.Schema, log: cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler)),
 		overlayOrders: cmp.Or(cfg.OverlayOrders, overlayOrders), segmentOrders: cmp.Or(cfg.SegmentOrders, segmentOrders),
@@ -100,6 +100,12 @@ func Open(cfg Config) (s *Store, err error) {
 			s.format = fmt.Appendln(s.format, t, c.index, c.Name, c.Kind, c.Decimals)
 		}
 	}
+	return s
+}
+
+// Open opens or creates a store. One that is damaged, or has other columns, is emptied, and so has no checkpoint.
+func Open(cfg Config) (s *Store, err error) {
+	s = newStore(cfg)
 	if err := s.reopen(func() error { return nil }); err != nil {
 		return nil, err
 	}
@@ -188,7 +194,7 @@ func (s *Store) deleteUnlisted() error {
 		}
 	}
 	_, err = s.deleteUnused()
-	return err
+	return errors.Join(err, os.RemoveAll(filepath.Join(s.dir, incomingFolder)))
 }
 
 // deleteUnused deletes the replaced files that no snapshot needs, and returns the oldest version in use.

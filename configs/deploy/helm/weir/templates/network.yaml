@@ -17,7 +17,7 @@ spec:
   {{- if eq $component "serve" }}
   {{- $from = concat $from ($.Values.networkPolicy.from | default (list (dict "podSelector" dict))) }}
   {{- end }}
-  {{- $answers := and (eq $component "process") $.Values.remoteTables.secret }}
+  {{- $answers := and (has $component (list "process" "serve")) $.Values.remoteTables.secret }}
   {{- if or $from $answers }}
   ingress:
     {{- with $from }}

@@ -1,4 +1,5 @@
 {{- $s := dict "root" . "component" "serve" "login" .Values.serve }}
+{{- $tables := or .Values.remoteTables.secret .Values.remoteTables.enabled }}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -7,7 +8,7 @@ spec:
   {{- if not .Values.serve.autoscaling.enabled }}
   replicas: {{ .Values.serve.replicas }}
   {{- end }}
-  progressDeadlineSeconds: 21600 # a new pod is ready only once it has filled its store of facts
+  progressDeadlineSeconds: 21600 # a new pod is ready only once it has copied or filled its store of facts
   strategy: {rollingUpdate: {maxUnavailable: 0, maxSurge: 1}}
   selector:
     matchLabels: {{ include "weir.labels" $s | nindent 6 }}
@@ -30,14 +31,23 @@ spec:
           {{- if .Values.access.secret }}
             - {name: WEIR_ACCESS_TOKENS_FILE, value: /run/secrets/access/tokens}
           {{- end }}
-          {{- if .Values.remoteTables.enabled }}
+          {{- if $tables }}
             - {name: WEIR_REMOTE_TABLES_SECRET_FILE, value: /run/secrets/tables/secret}
+            - {name: WEIR_REMOTE_TABLES_SERVE_LISTEN, value: ":9300"}
+            - name: WEIR_REMOTE_TABLES_ADVERTISE
+              valueFrom: {fieldRef: {fieldPath: status.podIP}}
+          {{- end }}
+          {{- if .Values.remoteTables.enabled }}
             - {name: WEIR_SERVE_TABLES, value: remote}
           {{- end }}
           {{- if (.Values.clickhouse).enabled }}
           {{- include "weir.clickhouseEnv" .Values.clickhouse | nindent 12 }}
           {{- end }}
-          ports: [{name: http, containerPort: 8080}]
+          ports:
+            - {name: http, containerPort: 8080}
+            {{- if $tables }}
+            - {name: tables, containerPort: 9300}
+            {{- end }}
           {{- include "weir.probes" "/readyz?kafka=optional&facts=required" | nindent 10 }}
           lifecycle: {preStop: {sleep: {seconds: 5}}} # wait for the Service to stop routing requests here
           resources: {{ toYaml .Values.serve.resources | nindent 12 }}
@@ -49,7 +59,7 @@ spec:
             {{- if .Values.access.secret }}
             - {name: access, mountPath: /run/secrets/access, readOnly: true}
             {{- end }}
-            {{- if .Values.remoteTables.enabled }}
+            {{- if $tables }}
             - {name: tables, mountPath: /run/secrets/tables, readOnly: true}
             {{- end }}
             {{- if (.Values.clickhouse).enabled }}
@@ -57,7 +67,7 @@ spec:
             {{- end }}
             {{- include "weir.mounts" . | nindent 12 }}
       volumes:
-        {{- if .Values.remoteTables.enabled }}
+        {{- if $tables }}
         {{- include "weir.tables" . | nindent 8 }}
         {{- end }}
         - name: data
