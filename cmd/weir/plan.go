@@ -95,23 +95,39 @@ func plan(_ context.Context, a *app, _ []string) error {
 // printFactsAdvice prints what the facts cost each view server, and from which volume they belong in ClickHouse. The
 // plan thin has ClickHouse and remote tables.
 func printFactsAdvice(w io.Writer, ordersPerDay float64, p, thin capacity.Plan) {
-	fill := fmt.Sprintf("%.0f min", math.Ceil(p.FillMinutes))
-	if p.FillMinutes > 120 {
-		fill = fmt.Sprintf("%.0f hours", p.FillMinutes/60)
-	}
-	fmt.Fprintf(w, "\nA weir serve with an empty disk needs about %s of CPU before it is ready.\n", fill)
+	fmt.Fprintf(w, "\nA weir serve with an empty disk needs about %s of CPU before it is ready.\n",
+		roughTime(p.FillMinutes))
 	if p.Sink.Count > 0 {
 		return
 	}
+	fmt.Fprintf(w, "If it copies from a running one (remote_tables.serve_listen), both together need about %s.\n"+
+		"The first one can't copy, and nor can the first after a change of custom fields or of the facts' format.\n",
+		roughTime(p.CopyMinutes))
 	fmt.Fprintf(w, "In each weir serve, %s of the disk is for reports, lists of orders and search.\n", size(p.FactsGB))
-	fmt.Fprintf(w, "From %.0f orders a day, keep those in ClickHouse (clickhouse.url), or a fill takes over an hour.\n",
-		p.ClickHouseFrom)
-	if ordersPerDay >= p.ClickHouseFrom {
+	if p.StoredOrders > capacity.ScannedOrders {
+		fmt.Fprintf(w, "Their speed was measured with %d orders, and you will have %.0f.\n", capacity.ScannedOrders,
+			p.StoredOrders)
+	}
+	fmt.Fprintf(w, "From %.0f orders a day, keep those in ClickHouse (clickhouse.url), or the first fill takes over\n"+
+		"six hours, or a copy over one.\n", p.ClickHouseFrom)
+	switch {
+	case ordersPerDay >= p.ClickHouseFrom:
 		fmt.Fprintf(w, "With that and serve.tables: remote, each weir serve needs %.1f cores and %s of disk.\n",
 			thin.Serve.Cores, size(thin.Serve.DiskGB))
-	} else {
-		fmt.Fprintln(w, "Until then, a single weir up is enough, unless you need a second machine for outages.")
+	case ordersPerDay >= p.CopyFrom:
+		fmt.Fprintln(w, "Until then, set remote_tables.serve_listen, or every new weir serve takes over an hour.")
+	default:
+		fmt.Fprintf(w, "Below %.0f, a single weir up is enough, unless you need a second machine for outages.\n",
+			p.CopyFrom)
 	}
+}
+
+// roughTime formats a number of minutes for display.
+func roughTime(n float64) string {
+	if n > 120 {
+		return fmt.Sprintf("%.0f hours", n/60)
+	}
+	return fmt.Sprintf("%.0f min", math.Ceil(n))
 }
 
 // printPlanNotes prints the settings that would make large disks smaller, and the limits of the estimate. The plan

@@ -23,6 +23,14 @@ const (
 	MeasuredOrders = 300_000
 	// FillMicros is what a new view server takes for each order, to copy the tables and fill its store of facts.
 	FillMicros = 625
+	// These are what a new view server and its peer take if it copies the peer's files, as shares of FillMicros: for an
+	// order in the table, for the same with remote tables, and for an archived order, which has only facts.
+	// They were measured with 100,000 orders of the workload of `weir bench --config joining`.
+	CopyShare         = 0.33
+	RemoteCopyShare   = 0.11
+	ArchivedCopyShare = 0.026
+	// ScannedOrders is the largest store of facts on which queries were measured.
+	ScannedOrders = 5_000_000
 	// InstanceCores is the CPU that each instance takes for its transactions, whatever its share of a live stream.
 	// BrokerCores is what those transactions take on the brokers.
 	InstanceCores = 0.05

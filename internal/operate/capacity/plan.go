@@ -19,9 +19,13 @@ const (
 	maxPartitions   = 1024
 	uncompacted     = 2 // a table's size before Kafka compacts it, as a multiple
 
-	caseShare   = 0.01 // of orders
-	caseDays    = 90   // how long matches are kept by default
-	fillMinutes = 60   // the most CPU that a new view server should take to fill, before ClickHouse is advised
+	caseShare = 0.01 // of orders
+	caseDays  = 90   // how long matches are kept by default
+
+	// ClickHouse is advised once each new view server takes more CPU than startMinutes, or the first one more than
+	// firstFillMinutes. That is how long the Helm chart and Compose wait for a server.
+	startMinutes     = 60
+	firstFillMinutes = 360
 )
 
 // Load describes the traffic and retention that an installation must handle.
@@ -52,10 +56,16 @@ type Plan struct {
 
 	// FactsGB is the part of a view server's disk that the store of facts takes.
 	FactsGB float64 `json:"facts_gb_each"`
-	// FillMinutes is the CPU time that a view server with an empty disk takes before it is ready.
+	// FillMinutes is the CPU time that a view server with an empty disk takes before it is ready, without a peer.
 	FillMinutes float64 `json:"fill_minutes"`
-	// ClickHouseFrom is the number of orders per day from which the facts belong in ClickHouse.
+	// CopyMinutes is the same if it copies from a running one, whose CPU time is included. It is 0 with ClickHouse.
+	CopyMinutes float64 `json:"copy_minutes,omitzero"`
+	// ClickHouseFrom is the number of orders per day from which the facts belong in ClickHouse, if view servers copy
+	// from each other. CopyFrom is the number from which they should do that, or else use ClickHouse.
 	ClickHouseFrom float64 `json:"clickhouse_from_orders_per_day"`
+	CopyFrom       float64 `json:"copy_from_orders_per_day"`
+	// StoredOrders is how many orders have facts.
+	StoredOrders float64 `json:"stored_orders"`
 	// Caveats says what the plan leaves out, and where the load is beyond what was measured.
 	Caveats []string `json:"caveats"`
 	// IndexMB is always 0, because the indexes of orders are on disk. Scripts may still read it.
@@ -120,12 +130,16 @@ func (p *Plan) addServers(l Load, orders, archived float64) {
 	cases := l.OrdersPerDay * caseShare * caseDays
 	p.Serve = Instances{servers, roundCores(p.coresFor(ServeMicros)), ServerMB + cases*CaseBytes/1e6,
 		orders * StoredBytes / 1e9 * uncompacted}
+	share := CopyShare
 	if l.RemoteTables {
-		p.Serve.DiskGB = orders * AlertBytes / 1e9 * uncompacted
+		p.Serve.DiskGB, share = orders*AlertBytes/1e9*uncompacted, RemoteCopyShare
 	}
-	embedded := minutesFor(orders + archived)
-	p.ClickHouseFrom = 1000 * math.Ceil(l.OrdersPerDay*fillMinutes/embedded/1000)
+	embedded, copied := minutesFor(orders+archived), minutesFor(orders*share+archived*ArchivedCopyShare)
+	volumeAt := func(limit, minutes float64) float64 { return 1000 * math.Ceil(l.OrdersPerDay*limit/minutes/1000) }
+	p.CopyFrom, p.StoredOrders = volumeAt(startMinutes, embedded), orders+archived
+	p.ClickHouseFrom = min(volumeAt(firstFillMinutes, embedded), volumeAt(startMinutes, copied))
 	if !l.ClickHouse {
+		p.CopyMinutes = copied
 		p.FactsGB, p.FillMinutes = ((orders+archived)*FactBytes+orders*KeyBytes)/1e9*uncompacted, embedded
 		p.Serve.DiskGB += p.FactsGB
 		return

@@ -82,11 +82,26 @@ func TestHistoryTakesDiskButNoMemory(t *testing.T) {
 	}
 }
 
-func TestClickHouseIsAdvisedOnceAServerTakesAnHourToFill(t *testing.T) {
+func TestCopiesAreAdvisedOnceAServerTakesAnHourToFill(t *testing.T) {
 	small, _ := For(shop(100))
-	at, err := For(shop(small.ClickHouseFrom))
-	if err != nil || at.ClickHouseFrom != small.ClickHouseFrom || at.FillMinutes < 60 || at.FillMinutes > 62 {
-		t.Errorf("from %.0f orders a day, a server takes %.1f min, %v", small.ClickHouseFrom, at.FillMinutes, err)
+	at, err := For(shop(small.CopyFrom))
+	if err != nil || at.CopyFrom != small.CopyFrom || at.FillMinutes < 60 || at.FillMinutes > 62 {
+		t.Errorf("from %.0f orders a day, a server takes %.1f min, %v", small.CopyFrom, at.FillMinutes, err)
+	}
+}
+
+func TestClickHouseIsAdvisedOnceACopyOrTheFirstFillTakesTooLong(t *testing.T) {
+	for _, c := range []struct {
+		factsDays              time.Duration
+		from, fillMin, copyMin float64
+	}{{0, 97_000, 182, 60}, {1100, 32_000, 367, 28}} {
+		l := shop(c.from)
+		l.Facts = c.factsDays * 24 * time.Hour
+		p, err := For(l)
+		if err != nil || p.ClickHouseFrom != c.from || math.Round(p.FillMinutes) != c.fillMin ||
+			math.Round(p.CopyMinutes) != c.copyMin {
+			t.Errorf("got %+v and %v, want %+v", p, err, c)
+		}
 	}
 }
 
@@ -146,7 +161,7 @@ func TestTheChartsDefaultsLastUntilClickHouseIsAdvised(t *testing.T) {
 	advice := fmt.Sprintf("ClickHouse, at %.0f orders a day", l.OrdersPerDay)
 	for text, isEnough := range map[string]bool{
 		"storage: {size: 20Gi, ":             p.Process.DiskGB <= 20,
-		"storage: {size: 20Gi}":              p.Serve.DiskGB <= 20,
+		"storage: {size: 60Gi}":              p.Serve.DiskGB <= 60,
 		`requests: {cpu: "1", memory: 1Gi}`:  p.Process.Cores <= 1 && p.Process.MemoryMB <= 1024,
 		"requests: {cpu: 500m, memory: 1Gi}": p.Serve.Cores <= 0.5 && p.Serve.MemoryMB <= 1024,
 		advice:                               true,

@@ -64,8 +64,9 @@ serve:
   secret: ""
   serviceAccount: ""
   # For a copy of the tables and the store of facts; deleted with the pod. Kubernetes evicts a pod that uses more.
-  # With the default retention, these sizes are enough until `weir plan` advises ClickHouse, at 6000 orders a day.
-  storage: {size: 20Gi}
+  # With the default retention, these sizes are enough until `weir plan` advises ClickHouse, at 32000 orders a day.
+  # From 6000, set remoteTables.secret, or each new pod takes over an hour to fill.
+  storage: {size: 60Gi}
   resources:
     requests: {cpu: 500m, memory: 1Gi}
     limits: {memory: 2Gi}
