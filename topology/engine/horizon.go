@@ -23,6 +23,12 @@ const (
 	horizonRecords = 20              // records to read per partition; the last may be invalid or a marker
 )
 
+// backlogAt is when a group of this process was last far behind, in Unix ms.
+var backlogAt atomic.Int64
+
+// HasBacklog reports whether a group of this process is working through a long backlog, or was seconds ago.
+func HasBacklog() bool { return time.Since(time.UnixMilli(backlogAt.Load())) < bulkLinger }
+
 // horizon caches how far the unread input reaches in event time.
 type horizon struct {
 	lookedAt time.Time
@@ -43,10 +49,13 @@ type inputAhead struct {
 // and its backlog is often a file that is still arriving, so there each commit waits for a new horizon.
 func (g *generation) lookAhead(now time.Time, commitIsDue bool) {
 	h, isEmbedded := &g.horizon, g.rt.cfg.Thrifty
+	isLong := g.inLongBacklog()
+	if isLong {
+		backlogAt.Store(now.UnixMilli())
+	}
 	if g.rt.spec.EventTime == nil {
 		return
 	}
-	isLong := g.inLongBacklog()
 	isDue := isLong && now.Sub(h.lookedAt) >= horizonEvery
 	if isEmbedded {
 		if isLong {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"weir/topology/cores"
+	"weir/topology/engine"
 	"weir/topology/retry"
 )
 
@@ -39,10 +40,11 @@ type calmness struct {
 	busyAt  time.Time // when the process was last busy, or when tracking started
 }
 
-// after records the number of cores used since the last call, and reports whether the process is calm.
-func (c *calmness) after(used float64, now time.Time) bool {
+// after records the number of cores used since the last call, and reports whether the process is calm. With a
+// backlog it isn't: if it uses little CPU then, other programs have taken the rest.
+func (c *calmness) after(used float64, hasBacklog bool, now time.Time) bool {
 	c.average += (used - c.average) / 8
-	if used >= busyCores || c.average >= calmCores {
+	if hasBacklog || used >= busyCores || c.average >= calmCores {
 		c.busyAt = now
 	}
 	return now.Sub(c.busyAt) >= calmFor
@@ -97,7 +99,7 @@ func (t Tuner) ShareCores(ctx context.Context) error {
 		now := m.at
 		if now.Sub(long.at) >= lookEvery { // over a shorter time, a few checkouts would look like load
 			used, _ := m.since(long)
-			long, isCalm = m, calm.after(used, now)
+			long, isCalm = m, calm.after(used, engine.HasBacklog(), now)
 		}
 		used, requests := m.since(short)
 		isCrowded := crowd.after(used, requests, now)

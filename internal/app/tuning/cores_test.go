@@ -7,10 +7,10 @@ import (
 
 func TestLightlyLoadedProcessRunsOnOneCore(t *testing.T) {
 	now := time.Now()
-	c := calmness{busyAt: now}
+	c, hasBacklog := calmness{busyAt: now}, false
 	use := func(cores float64, span time.Duration) (oneCore bool) {
 		for end := now.Add(span); now.Before(end); now = now.Add(lookEvery) {
-			oneCore = c.after(cores, now)
+			oneCore = c.after(cores, hasBacklog, now)
 		}
 		return oneCore
 	}
@@ -28,6 +28,12 @@ func TestLightlyLoadedProcessRunsOnOneCore(t *testing.T) {
 	}
 	if use(0.15, time.Second) {
 		t.Error("switched to one core right after a burst")
+	}
+	if hasBacklog = true; use(0.15, time.Minute) {
+		t.Error("switched to one core while it was starved of CPU in a backlog")
+	}
+	if hasBacklog = false; !use(0.15, 2*calmFor) {
+		t.Error("didn't switch to one core after the backlog")
 	}
 }
 
