@@ -13,6 +13,7 @@
 //	latency.go, minutes.go, alert.go     a live stream, from the producer to a websocket
 //	takeover.go                          pauses while partitions move
 //	history.go                           a year of past orders into `weir up`
+//	import.go                            a table of plain orders, imported through `weir up`
 //	cases.go                             confirming thousands of cases in `weir up`, and undoing that
 //	attack.go                            a card tester's ring against unrelated orders, and one more order in it
 //	fleet.go, lookups.go                 order lookups on several view servers, during a rolling restart

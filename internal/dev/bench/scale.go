@@ -17,6 +17,7 @@ const (
 // the release before the view server was made cheaper.
 const (
 	goalYear        = 0.45
+	goalImport      = 0.5
 	goalServer      = 0.55
 	goalThinServer  = 0.15
 	goalProcessing  = 0.85
@@ -57,7 +58,8 @@ func (r *runner) scaleTrials() ([]trial, error) {
 		return part
 	}
 	all := []trial{{"year", sized(historyShare), tryYear}, {"tenth", sized(serverShare / 10), tryStored},
-		{"stored", sized(serverShare), tryStored}, {"cases", sized(casesShare), tryCases}}
+		{"stored", sized(serverShare), tryStored}, {"cases", sized(casesShare), tryCases},
+		{"import", sized(importShare), tryImport}}
 	ring := sized(attackShare)
 	ring.NeedsThisVersion = true // earlier ones would take hours
 	large, small := ring, ring
@@ -148,6 +150,7 @@ func scaleGoals(ours, theirs figures) *Goals {
 	t := speedTable{new(Goals), ours, theirs}
 	t.relative("a year into weir up: CPU", us, "year", goalYear)
 	t.relative("a year into weir up: memory", "MB", "year memory", 1)
+	t.relative("an import through a server: CPU of both", "µs per order", "import", goalImport)
 	t.relative("a view server on a live stream", us, "live", goalServer)
 	t.relative("the same with ClickHouse and remote tables", us, "thin", goalThinServer)
 	t.absolute("the sink for that", us, named("thin sink"), 0)
