@@ -96,8 +96,19 @@ func (f *fold) step(in *Input, row []byte) error {
 }
 
 // timer deletes a row whose retention has expired. It also closes sessions whose gap has passed, and queues the deltas
-// that count them.
-func (f *fold) timer(in *Input, row []byte) error {
+// that count them. The row is nil if the engine hasn't read it; see engine.Spec.ExpiryOfKey.
+func (f *fold) timer(in *Input, row []byte) (err error) {
+	if at, isFixed := f.set.Expiry(in.Key); isFixed && at <= in.Watermark {
+		if window, ok := metric.WindowPrefix(in.Key); ok { // the whole window expires, so its count isn't read
+			err = f.rows.Delete(seriesPrefix + window)
+		}
+		return errors.Join(err, f.rows.Delete(in.Key))
+	}
+	if row == nil { // the engine has seen newer definitions than this transaction
+		if row, err = f.rows.Get(in.Key); row == nil {
+			return err
+		}
+	}
 	cell := table.CellFromVTPool()
 	defer cell.ReturnToVTPool()
 	if err := cell.UnmarshalVT(row); err != nil {
@@ -112,10 +123,6 @@ func (f *fold) timer(in *Input, row []byte) error {
 	}
 	if !f.out.Delete {
 		return f.write(in.Key, cell)
-	}
-	window, isSeries := metric.WindowPrefix(in.Key)
-	if _, isFixed := f.set.Expiry(in.Key); isSeries && isFixed { // the whole window expires, so its count isn't read
-		return errors.Join(f.rows.Delete(in.Key), f.rows.Delete(seriesPrefix+window))
 	}
 	return f.remove(in.Key)
 }

@@ -2,6 +2,7 @@ package metrics
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"testing"
 
@@ -193,5 +194,23 @@ func TestCorruptLargeRowIsReset(t *testing.T) {
 	}
 	if sum != 100 || len(m.corrupt) != 1 || m.corrupt[0] != key {
 		t.Errorf("%d of 100 orders are counted, corrupt rows: %q", sum, m.corrupt)
+	}
+}
+
+func TestATimerWithoutItsRowDeletesItOnlyIfItHasExpired(t *testing.T) {
+	m := &memory{rows: map[string][]byte{}}
+	f := foldInto(t, m)
+	const key = "customers/1d/2026-01-01T00:00:00Z/eu"
+	if err := f.merge(&Input{Key: key, Delta: delta(f.set, key, 1, 0)}); err != nil {
+		t.Fatal(err)
+	}
+	at, _ := f.set.Expiry(key)
+	stored := string(m.rows[key])
+	early, due := &Input{Key: key, Watermark: at - 1, Timer: true}, &Input{Key: key, Watermark: at, Timer: true}
+	if err := f.timer(early, nil); err != nil || string(m.rows[key]) != stored {
+		t.Errorf("before its expiry, the row became %q, %v", m.rows[key], err)
+	}
+	if err := errors.Join(f.timer(due, nil), f.timer(early, nil)); err != nil || len(m.rows) > 0 {
+		t.Errorf("%q are left, %v", m.rows, err)
 	}
 }

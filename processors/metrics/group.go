@@ -6,6 +6,7 @@ import (
 	"weir/topology"
 	"weir/topology/engine"
 	"weir/topology/erasure"
+	"weir/topology/event"
 	"weir/topology/groupspec"
 	"weir/topology/logic"
 	"weir/topology/metric"
@@ -30,5 +31,6 @@ func (g *Group) Define(rt *engine.Runtime) engine.Spec {
 		groupspec.Logic{Processor: p, Erasures: g.Erasures, Erase: Erase(g.Metrics)})
 	// The funnel's days change for weeks. Most sessions end in the transaction that began them.
 	spec.Bulk = engine.Bulk{CacheBytes: 12 << 20, FiresEarly: engine.Always}
+	spec.ExpiryOfKey = func(key string) (event.UnixMilli, bool) { return g.Metrics.Load().Expiry(key) }
 	return spec
 }

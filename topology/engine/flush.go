@@ -92,7 +92,7 @@ func (s *Store) flush() error {
 		return err
 	}
 	s.reading.lock()
-	handled, offset, written := s.settledFired, s.offset, s.written
+	handled, offset, written, stamp := s.settledFired, s.offset, s.written, s.deletions.stamp
 	s.flushing = s.settled
 	s.settled, s.settledFired, s.settledBytes = rows{}, fired{}, 0
 	s.reading.unlock()
@@ -102,7 +102,7 @@ func (s *Store) flush() error {
 	go func() {
 		w := <-s.rt.writers
 		defer s.rt.giveBack(w)
-		w.ahead = nil
+		w.ahead, w.stamp = nil, stamp
 		if offset >= 0 {
 			w.ahead = strconv.AppendInt(nil, offset, 10)
 		}
@@ -219,6 +219,7 @@ type rowWriter struct {
 	rows   []row
 	timers []timer // of these rows
 	ahead  []byte  // the value of metaAhead for these rows; nil if they have no offset
+	stamp  uint64  // for their index entries; see deletions
 }
 
 func newRowWriters() chan *rowWriter {

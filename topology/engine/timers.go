@@ -25,6 +25,8 @@ const (
 	deadlineKeyAt  = 9 // byte offset of the row key in an entry
 	sharedMark     = 0 // replaces the key in shared entries; keys starting with 0 are reserved and have no timers
 
+	sharedEntryBytes = deadlineKeyAt + 1 + 8 // without the stamp
+
 	maxShared = 256 // maximum rows per entry
 )
 
@@ -99,6 +101,9 @@ func (s *Store) addTimers(w *rowWriter) (event.UnixMilli, error) {
 		} else {
 			entry = append(appendDeadline(entry[:0], at, ""), sharedMark)
 			entry = binary.BigEndian.AppendUint64(entry, rand.Uint64()) // don't overwrite earlier entries
+			if w.stamp != 0 {
+				entry = binary.BigEndian.AppendUint64(entry, w.stamp)
+			}
 			keys = keys[:0]
 			for _, t := range rest[:n] {
 				keys = appendField(keys, t.key)
@@ -177,7 +182,7 @@ func (s *Store) fire(now event.UnixMilli, limit int, fn func(key string, row []b
 		at = deadlineOf(entry)
 		err := eachTimer(entry, it.Value(), func(key string) error {
 			n++
-			return s.fireRow(now, key, fn)
+			return s.fireListed(now, entry, key, fn)
 		})
 		if lerrors.IsCorrupted(err) {
 			return n, s.db.note(err)
@@ -218,6 +223,13 @@ func (s *Store) fireRow(now event.UnixMilli, key string, fn func(key string, row
 		}
 		return nil
 	}
+	return s.callTimer(key, row, fn)
+}
+
+// callTimer calls fn for a row that is due.
+func (s *Store) callTimer(key string, row []byte, fn func(key string, row []byte) error) error {
+	s.inTimer = true
+	defer func() { s.inTimer = false }()
 	if err := fn(key, row); err != nil {
 		return fmt.Errorf("deadline of row %q: %w", key, err)
 	}
