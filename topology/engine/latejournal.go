@@ -42,6 +42,12 @@ func (s *lateJournals) Remove(fd storage.FileDesc) error {
 	j := s.waiting[i]
 	s.waiting = slices.Delete(s.waiting, i, i+1)
 	j.stop()
+	for _, b := range j.buffered {
+		if len(b) == journalBlockBytes {
+			journalBlocks.Put((*[journalBlockBytes]byte)(b))
+		}
+	}
+	j.buffered = nil
 	if j.file == nil {
 		return nil
 	}
@@ -112,8 +118,22 @@ func (j *lateJournal) Write(b []byte) (int, error) {
 			j.in.waiting = append(j.in.waiting, j)
 		}
 	}
-	j.buffered = append(j.buffered, bytes.Clone(b))
+	j.buffered = append(j.buffered, cloneBlock(b))
 	return len(b), nil
+}
+
+// journalBlockBytes is the size of the blocks in which LevelDB writes a large batch to its journal.
+const journalBlockBytes = 32 << 10
+
+// journalBlocks has the blocks of removed journals, because a backlog passes all of its rows through them.
+var journalBlocks = sync.Pool{New: func() any { return new([journalBlockBytes]byte) }}
+
+// cloneBlock copies b, into a reused block if it fills one.
+func cloneBlock(b []byte) []byte {
+	if len(b) != journalBlockBytes {
+		return bytes.Clone(b)
+	}
+	return append(journalBlocks.Get().(*[journalBlockBytes]byte)[:0], b...)
 }
 
 // Sync implements storage.Writer.

@@ -184,8 +184,10 @@ func parseStart(text string) (event.UnixMilli, bool) {
 		return 0, false
 	}
 	days := int64(event.DaysSince1970(int(year), int(month), int(day)))
-	if y, mo, d := civil(days - int64(minStart)/86_400_000); y != year || mo != month || d != day {
-		return 0, false
+	if day > 28 { // the month may be shorter
+		if y, mo, d := civil(days - int64(minStart)/86_400_000); y != year || mo != month || d != day {
+			return 0, false
+		}
 	}
 	return event.UnixMilli(((days*24+h)*60+m)*60+s) * 1000, true
 }
