@@ -37,6 +37,7 @@
 //	eventtime.go       corrects stored event time, and makes it wait after downtime
 //	tx.go              Tx: what hooks can do at the barrier; sends watermarks and fires timers
 //	timers.go          the deadline index
+//	expiry.go          lets rows expire without reading them
 //	scan.go            iterates over rows in key order
 //	headers.go         record metadata for field mappings
 //	isolate.go         turns failing records and timers into dead letters
@@ -63,6 +64,7 @@
 //	pace.go            keeps this process's groups close together in event time
 //	backlog.go         signals a backlog to downstream groups
 //	horizon.go         predicts how far a backlog will advance event time
+//	headstart.go       lets the sender of history get ahead, so that the horizon reaches further
 //	bulk.go            trades memory for CPU while the embedded broker has a long backlog
 //	fit.go             scales buffers to the memory limit
 //

@@ -33,6 +33,8 @@ func HasBacklog() bool { return time.Since(time.UnixMilli(backlogAt.Load())) < b
 type horizon struct {
 	lookedAt time.Time
 	input    atomic.Pointer[inputAhead] // replaced as a whole, never modified
+
+	headStart headStart
 }
 
 type inputAhead struct {
@@ -62,6 +64,10 @@ func (g *generation) lookAhead(now time.Time, commitIsDue bool) {
 			extendBulk(now)
 		}
 		isDue = commitIsDue && g.behind()+int64(g.pending) >= farBehind
+		if commitIsDue && g.hasHistory(now) {
+			g.giveHeadStart()
+			isDue = true
+		}
 	}
 	if !isDue {
 		return

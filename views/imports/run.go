@@ -6,9 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"time"
 
 	"weir/topology/retry"
+	"weir/views/query"
 )
 
 // ErrDemo means that the destination has the demo shop's data.
@@ -17,7 +19,9 @@ var ErrDemo = errors.New("this weir has the demo shop's data, which must not mix
 const (
 	batchEvents = 2000
 	batchBytes  = 2 << 20
-	maxLag      = 50_000 // records; sending pauses above it, so that live events don't queue behind the history
+	maxLag      = 50_000  // records; sending pauses above it, so that live events don't queue behind the history
+	maxQuietLag = 500_000 // the same without live events; the further weir sees ahead, the fewer windows it stores in vain
+	quietFor    = 30 * day
 	pollEvery   = 200 * time.Millisecond
 	stalledFor  = 2 * time.Minute
 )
@@ -75,7 +79,7 @@ func (im *importing) run(ctx context.Context) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err = im.send(ctx); err == nil {
+	if err = im.send(ctx, im.lagLimit(ctx, before.status.Time)); err == nil {
 		err = im.compare(ctx, before)
 	}
 	if err == nil {
@@ -129,7 +133,22 @@ func (im *importing) begin(ctx context.Context) (*census, error) {
 	return before, nil
 }
 
-func (im *importing) send(ctx context.Context) error {
+// lagLimit returns the backlog at which sending pauses. It is larger if weir is known to have no recent orders.
+func (im *importing) lagLimit(ctx context.Context, now time.Time) int64 {
+	recent := Report{First: now.Add(-quietFor), Last: now}
+	answer, err := im.to.Metric(ctx, "orders", recent.overDays())
+	if err != nil || answer == nil {
+		return maxLag
+	}
+	for _, s := range answer.Series {
+		if slices.ContainsFunc(s.Points, func(p query.Point) bool { return p.Count > 0 }) {
+			return maxLag
+		}
+	}
+	return maxQuietLag
+}
+
+func (im *importing) send(ctx context.Context, lagLimit int64) error {
 	var batch []byte
 	var sent, pending int64
 	flush := func() error {
@@ -141,9 +160,12 @@ func (im *importing) send(ctx context.Context) error {
 		for _, r := range refused {
 			addReason(&im.report.Differences, "weir refused events: "+r.Reason, r.Fix, r.ID+": "+r.Detail)
 		}
-		batch, sent, pending = nil, sent+pending, 0 // the destination may still hold the old buffer
+		batch = make([]byte, 0, len(batch)+len(batch)/8) // the destination may still hold the old buffer
+		sent, pending = sent+pending, 0
 		im.progress(Progress{Sending, sent, im.report.Events})
-		_, err = await(ctx, im.to, func(s *Status) bool { return s.LagRecords <= maxLag })
+		if sent >= maxLag { // weir had caught up before the first batch
+			_, err = await(ctx, im.to, func(s *Status) bool { return s.LagRecords <= lagLimit })
+		}
 		return err
 	}
 	im.progress(Progress{Sending, 0, im.report.Events})
@@ -171,7 +193,8 @@ func appendStamped(dst, e []byte, importID string) []byte {
 	if importID == "" || at < 0 {
 		return append(dst, e...)
 	}
-	return append(fmt.Appendf(append(dst, e[:at]...), `"import_id":%q,`, importID), e[at:]...)
+	dst = strconv.AppendQuote(append(append(dst, e[:at]...), `"import_id":`...), importID)
+	return append(append(dst, ','), e[at:]...)
 }
 
 // settle waits until weir has counted everything that was sent so far. It doesn't wait for the demo, which takes no

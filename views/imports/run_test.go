@@ -251,3 +251,15 @@ func TestACrashLeavesNoEventsOnDisk(t *testing.T) {
 		t.Errorf("got %v, %v", left, err)
 	}
 }
+
+func TestHistoryWaitsForABacklogOnlyWhereThereAreOtherOrders(t *testing.T) {
+	w := newSteppedWeir()
+	im := &importing{to: adapt(w)}
+	if limit := im.lagLimit(t.Context(), time.Now()); limit != maxQuietLag {
+		t.Errorf("a new weir may lag by %d records", limit)
+	}
+	w.rows["1"] = &table.Order{Created: true}
+	if limit := im.lagLimit(t.Context(), time.Now()); limit != maxLag {
+		t.Errorf("a weir with orders may lag by %d records", limit)
+	}
+}
