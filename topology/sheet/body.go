@@ -263,8 +263,10 @@ func (b *body) isLoneDate(cells []string) bool {
 }
 
 func isTotalLabel(cell string) bool {
-	// The expression is too slow for every row.
-	return (cell[0] >= 0x80 || strings.IndexByte("gsortze", cell[0]|0x20) >= 0) && totalLabel.MatchString(cell)
+	// The expression is too slow for every row. Ids such as SO-1001 begin like a label, but have digits.
+	words, _, _ := strings.Cut(cell, "(")
+	return (cell[0] >= 0x80 || strings.IndexByte("gsortze", cell[0]|0x20) >= 0) &&
+		!strings.ContainsAny(words, "0123456789") && totalLabel.MatchString(cell)
 }
 
 // isRemark reports whether a row is a comment, or a lone phrase such as "Exported on 1 May" or "(25 rows)".

@@ -61,7 +61,7 @@ func (f *fact) id(order string) (id string, isProviders bool) {
 
 // appendJSON appends the fact as an event in weir's own format.
 func (f *fact) appendJSON(dst []byte, number string, options *Options) []byte {
-	order, importedAt := InStore(options.Store, number), options.ImportedAt
+	order := InStore(options.Store, number)
 	id, isProviders := f.id(order)
 	w := writer{dst: append(dst, '{')}
 	w.text("id", id)
@@ -69,11 +69,8 @@ func (f *fact) appendJSON(dst []byte, number string, options *Options) []byte {
 	w.text("time", formatTime(f.at))
 	w.text("order_id", order)
 	w.text("store", options.Store)
-	if !importedAt.IsZero() {
-		now := formatTime(event.UnixMilli(importedAt.UnixMilli()))
-		if w.text("snapshot.imported_at", now); isProviders {
-			w.text("snapshot.taken_at", now) // the webhook's copy is earlier, so it wins
-		}
+	if w.text("snapshot.imported_at", options.importedAt); isProviders {
+		w.text("snapshot.taken_at", options.importedAt) // the webhook's copy is earlier, so it wins
 	}
 	w.flag("snapshot.time_assumed", f.isAssumed)
 	w.flag("snapshot.summary", f.isSummary)
@@ -91,7 +88,7 @@ func (f *fact) appendJSON(dst []byte, number string, options *Options) []byte {
 	} else if f.hasAmount {
 		w.text("amount", formatMinor(f.amount, f.currency))
 	}
-	values := slices.DeleteFunc(slices.Clone(f.from.values), func(v value) bool {
+	values := slices.DeleteFunc(append(make([]value, 0, 32), f.from.values...), func(v value) bool {
 		return !f.takes(v.field) || options.Store != "" && (v.field == "store" || v.field == "number" && hasNumber)
 	})
 	values = append(values, f.breakdown...)

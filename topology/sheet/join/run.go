@@ -40,7 +40,8 @@ type Options struct {
 	// over an order's rows.
 	Parts map[string]map[string]string
 
-	sortBytes int // for tests
+	sortBytes  int    // for tests
+	importedAt string // ImportedAt as the events have it; empty if that is zero
 }
 
 // Result holds the events of a run in temporary files, until it is closed.
@@ -82,6 +83,9 @@ func Run(ctx context.Context, inputs []Input, options Options) (*Result, error) 
 	}
 	if err := c.collect(ctx, sources); err != nil {
 		return nil, err
+	}
+	if !options.ImportedAt.IsZero() {
+		options.importedAt = formatTime(event.UnixMilli(options.ImportedAt.UnixMilli()))
 	}
 	r := &Result{events: newSorter(), orders: newSorter(), formerIDs: newSorter(), options: options,
 		rounding: map[string]decimal.Decimal{}}
