@@ -56,7 +56,7 @@ func (im *importing) count(ctx context.Context, see func(i int, want *join.Order
 	}
 	c := &census{status: status, refused: map[string]string{}}
 	err = im.eachBatch(ctx, func(batch []join.Order) error {
-		stored, err := im.totals(ctx, batch)
+		stored, err := totalsByID(ctx, im.to, batch, func(o *join.Order) string { return o.ID })
 		for i := range batch {
 			want := &batch[i]
 			if see != nil {
@@ -75,13 +75,16 @@ func (im *importing) count(ctx context.Context, see func(i int, want *join.Order
 	return c, im.readMetrics(ctx, c)
 }
 
-func (im *importing) totals(ctx context.Context, orders []join.Order) (map[string][]Totals, error) {
-	ids := map[string]bool{}
-	for _, o := range orders {
-		ids[o.ID] = true
+// totalsByID returns what weir has stored for the ids of some orders. Unknown ones have no entry.
+func totalsByID[T any](ctx context.Context, to Destination, orders []T, idOf func(*T) string,
+) (map[string][]Totals, error) {
+	ids := make([]string, len(orders))
+	for i := range orders {
+		ids[i] = idOf(&orders[i])
 	}
-	list, err := im.to.Totals(ctx, slices.Collect(maps.Keys(ids)))
-	byID := map[string][]Totals{}
+	slices.Sort(ids)
+	list, err := to.Totals(ctx, slices.Compact(ids))
+	byID := make(map[string][]Totals, len(list))
 	for _, t := range list {
 		byID[t.OrderID] = append(byID[t.OrderID], t)
 	}

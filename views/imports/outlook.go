@@ -46,7 +46,7 @@ func (u *Understanding) look(ctx context.Context, to target, past *past) (*plan,
 	if to.matcher == nil || !past.status.KeepsImports {
 		return p, nil
 	}
-	l := &lookout{Understanding: u, plan: p, matcher: to.matcher, findings: map[string]*finding{}}
+	l := &lookout{Understanding: u, plan: p, to: to, findings: map[string]*finding{}}
 	p.outlook = &Outlook{Changes: []Reason{}, Conflicts: []Reason{}, Replaces: append([]string{}, p.replaced...),
 		Limits: []string{}}
 	if err := u.eachBatch(ctx, func(batch []join.Order) error { return l.add(ctx, probesOf(batch)) }); err != nil {
@@ -65,8 +65,8 @@ func (u *Understanding) look(ctx context.Context, to target, past *past) (*plan,
 // lookout adds up the matches of an import's orders.
 type lookout struct {
 	*Understanding
-	plan    *plan
-	matcher Matcher
+	plan *plan
+	to   target
 
 	orders, known int64
 	orphans       [2]int64            // payments and refunds without an order: the new, and the unchanged
@@ -143,8 +143,15 @@ func (l *lookout) add(ctx context.Context, probes []Probe) error {
 	})
 }
 
+// match calls see for each order that weir knows. It asks for the ids first: most orders are new, and a whole probe
+// costs ten times as much to send and to validate.
 func (l *lookout) match(ctx context.Context, probes []Probe, see func(*Probe, *Match)) error {
-	matches, err := l.matcher.Match(ctx, probes, l.plan.gone())
+	known, err := totalsByID(ctx, l.to, probes, func(p *Probe) string { return p.OrderID })
+	if err != nil || len(known) == 0 {
+		return err
+	}
+	probes = slices.DeleteFunc(slices.Clone(probes), func(p Probe) bool { return known[p.OrderID] == nil })
+	matches, err := l.to.matcher.Match(ctx, probes, l.plan.gone())
 	byID := make(map[string]*Match, len(matches))
 	for i := range matches {
 		byID[matches[i].OrderID] = &matches[i]

@@ -19,6 +19,7 @@ type currentWeir struct {
 	*steppedWeir
 	records []Record
 	failsAt string // the next call of this name fails, after it has had its effect
+	probes  int    // that Match has received
 }
 
 func newCurrentWeir() *currentWeir {
@@ -36,6 +37,7 @@ func (w *currentWeir) after(call string) error {
 }
 
 func (w *currentWeir) Match(_ context.Context, probes []Probe, without []string) (all []Match, _ error) {
+	w.probes += len(probes)
 	for _, p := range probes {
 		if row := w.rows[p.OrderID]; row != nil {
 			if row, _ = orders.Without(row, without...); row != nil {
@@ -279,5 +281,17 @@ func TestAnEventFileGetsTheImportsIDAndStore(t *testing.T) {
 	if from := w.rows["b:9"].GetProvenance(); !slices.Equal(from.GetImports(), []string{id}) ||
 		!strings.Contains(o.text(), "1 event of accounts") {
 		t.Errorf("got %v and %q", from, o.Limits)
+	}
+}
+
+func TestOnlyKnownOrdersAreSentForComparison(t *testing.T) {
+	w := newCurrentWeir()
+	w.mustLoad(t, Answers{}, "orders.csv", paidOrders)
+	if w.probes > 0 {
+		t.Errorf("%d new orders were sent for comparison", w.probes)
+	}
+	outlook, _ := w.mustLoad(t, Answers{}, "more.csv", paidOrders+"4,2024-03-16 09:00,,EUR,5.00\n")
+	if outlook.New != 1 || outlook.Unchanged != 3 || w.probes != 2*3 { // for the outlook, and again before sending
+		t.Errorf("%+v after %d probes", outlook, w.probes)
 	}
 }

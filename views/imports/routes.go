@@ -16,6 +16,7 @@ import (
 	"weir/internal/support/bodies"
 	"weir/topology/access"
 	"weir/topology/statefile"
+	"weir/topology/table"
 	"weir/views/route"
 )
 
@@ -30,6 +31,8 @@ type Routes struct {
 	OrderRetention time.Duration
 	Demo           bool   // the events are those of a demo shop
 	UpFolder       string // the data folder of weir up; empty in other commands
+	// ReadAhead, if set, returns a replacement for Orders.Get that is faster for the given ids.
+	ReadAhead func(ids []string) func(id string) (*table.Order, error)
 }
 
 // Feature returns what the feature adds to a view server.

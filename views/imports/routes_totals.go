@@ -172,8 +172,15 @@ func (d destination) eachRow(ids []string, see func(i int, row *table.Order) err
 		return route.TryAgain(huma.Error503ServiceUnavailable(fmt.Sprintf(
 			"only %d of %d partitions are recovered; try again", p.Present, p.Expected)))
 	}
-	for i, id := range ids {
+	get := func(id string) (*table.Order, error) {
 		row, _, err := d.s.Orders.Get(id)
+		return row, err
+	}
+	if d.s.ReadAhead != nil {
+		get = d.s.ReadAhead(ids)
+	}
+	for i, id := range ids {
+		row, err := get(id)
 		if err == nil && row != nil && !row.IsVacated() {
 			err = see(i, row)
 		}

@@ -38,6 +38,7 @@ func NewFeature(c *core.Server, events bodies.Events, countedAt func() time.Time
 	}
 	routes := &imports.Routes{Server: c.Routes, Uploads: uploads, Register: service, Events: events, CountedAt: countedAt,
 		OrderRetention: cfg.Orders.Retention, Demo: c.DemoShop != nil, UpFolder: c.UpFolder,
+		ReadAhead: c.Tables.Orders.ReadAhead,
 		DeadLetters: func(ctx context.Context) (int64, error) {
 			current, err := c.Status.Status(ctx)
 			return current.Dead, err
