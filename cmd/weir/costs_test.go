@@ -11,8 +11,8 @@ import (
 	"weir/topology/client"
 )
 
-// These tests limit the work per event with the built-in metrics and rules. The limits are about 1.5 times the usual
-// counts, because a busy machine commits at other moments. If a feature needs more, raise them on purpose, and say why.
+// These tests limit the work per event with the built-in metrics and rules. A busy machine commits at other moments,
+// so the limits are about a fifth above the highest counts seen. If a feature needs more, raise them, and say why.
 
 func costOptions(t *testing.T, config string) bench.Options {
 	t.Helper()
@@ -48,7 +48,19 @@ func TestHistoryStaysCheap(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	checkCosts(t, h.Counts, bench.Counts{AllocatedBytes: 40_000, DecodedRows: 4.3, WrittenBytes: 2100})
+	checkCosts(t, h.Counts, bench.Counts{AllocatedBytes: 40_000, DecodedRows: 3.6, WrittenBytes: 2070})
+}
+
+func TestAnImportStaysCheap(t *testing.T) {
+	tier.Slow(t)
+	longForm(t)
+	o := costOptions(t, "")
+	o.Orders = 20_000
+	im, err := bench.RunImport(t.Context(), o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	checkCosts(t, im.Counts, bench.Counts{AllocatedBytes: 25_000, DecodedRows: 2.3, WrittenBytes: 1100})
 }
 
 func TestALiveStreamStaysCheap(t *testing.T) {
@@ -62,5 +74,5 @@ func TestALiveStreamStaysCheap(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	checkCosts(t, s.Counts, bench.Counts{AllocatedBytes: 33_000, DecodedRows: 8, WrittenBytes: 3100})
+	checkCosts(t, s.Counts, bench.Counts{AllocatedBytes: 30_000, DecodedRows: 6.4, WrittenBytes: 2600})
 }
