@@ -20,7 +20,7 @@ const (
 	batchEvents = 2000
 	batchBytes  = 2 << 20
 	maxLag      = 50_000  // records; sending pauses above it, so that live events don't queue behind the history
-	maxQuietLag = 500_000 // the same without live events; the further weir sees ahead, the fewer windows it stores in vain
+	maxQuietLag = 500_000 // without live events; the further weir sees ahead, the fewer windows it stores in vain
 	quietFor    = 30 * day
 	pollEvery   = 200 * time.Millisecond
 	stalledFor  = 2 * time.Minute
