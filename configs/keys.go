@@ -413,7 +413,7 @@ var keys = []Key{
 		Help: "a Flink program to compare on the same events, with the same arguments as --peer; " +
 			"its results must equal weir's (default: none)"},
 	{Path: "bench.beside", Flag: "beside", On: []string{"bench"},
-		Help: "with --config speed, scale or joining, another weir binary to measure in turn with this one " +
+		Help: "with --config speed, scale, board or joining, another weir binary to measure beside this one " +
 			"(default: none)"},
 	{Path: "bench.clickhouse", Flag: "with-clickhouse", On: []string{"bench"}, Secret: true,
 		Help: "with --config scale, a ClickHouse URL; each run adds a number to the database's name, and leaves it " +

@@ -51,8 +51,8 @@ range. If the broker runs on this machine, set KAFKA_PID to its process id to in
 			`With --config scale, it measures a year of history, a view server on a live stream, and the ledger,
 cases and memory with many stored orders. The sizes are shares of --orders. Most of its goals compare with --beside.`,
 			`With --config board, weir up stores 300,000 orders (--orders), and gets ten more per second. It measures how
-soon they reach a board of twelve panels, and what one and 1,000 viewers (--clients) cost. It needs no cluster. With
---data, the orders are kept for the next run.`,
+soon they reach a board of twelve panels, and what one and 1,000 viewers (--clients) cost. It does the same for one
+viewer of Home, also with an order a minute. It needs no cluster. With --data, the orders are kept for the next run.`,
 			`The benchmark creates topics and groups whose names start with bench-, and deletes them afterwards. "warm"
 figures exclude startup and the first third of the events. Machines vary, so compare only figures from the same run.`),
 		Example: `  weir bench --brokers 127.0.0.1:9092

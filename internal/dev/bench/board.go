@@ -8,11 +8,13 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/configs"
+	"weir/internal/support/tasks"
 	"weir/topology/client"
 	"weir/topology/event"
 	"weir/topology/sim/shop"
@@ -29,7 +31,8 @@ const (
 
 	boardOrders  = 300_000 // stored, unless --orders is set
 	boardViewers = 1000    // unless --clients is set
-	boardRate    = 10      // new orders per second
+
+	boardPause = time.Second / 10 // between new orders
 )
 
 // unshownEvents are left out of the stored orders. No panel counts them, and they would double the time to store those.
@@ -47,9 +50,13 @@ type boardRun struct {
 	*installation
 	viewers int
 	shop    *boardShop
+	isOther bool // it is the version from --beside
+	report  func(string)
+	added   figures // by page, in percent of a core
 }
 
-// runBoard keeps its orders in the data folder if one was chosen, because storing them takes minutes.
+// runBoard keeps its orders in the data folder if one was chosen, because storing them takes minutes. Another
+// version runs at the same time, on orders of its own, so that both see the same load on the machine.
 func (r *runner) runBoard(ctx context.Context) error {
 	o, err := r.options(Shop)
 	if err != nil {
@@ -62,16 +69,36 @@ func (r *runner) runBoard(ctx context.Context) error {
 	if r.IsGiven("data_dir") {
 		data = filepath.Join(r.DataDir, fmt.Sprint("bench-board-", o.Orders))
 	}
-	o.Warm, o.Measure = o.Warm/3, o.Measure*2/3 // for each of three parts
-	b := &boardRun{installation: &installation{options: o}, viewers: cmp.Or(r.Bench.Clients, boardViewers)}
-	if err := b.fill(ctx, data); err != nil {
+	o.Warm, o.Measure = o.Warm/3, o.Measure*2/3 // for each part
+	var printing sync.Mutex
+	var runs []func(context.Context) error
+	g, ours, theirs := new(Goals), figures{}, figures{}
+	prepare := func(b *boardRun, data, prefix string) error {
+		b.viewers, b.report = cmp.Or(r.Bench.Clients, boardViewers), func(text string) {
+			printing.Lock()
+			defer printing.Unlock()
+			r.report(prefix + text)
+		}
+		runs = append(runs, func(ctx context.Context) (err error) {
+			if err = b.start(ctx, data); err == nil {
+				err = b.measure(ctx, g)
+			}
+			return errors.Join(err, b.stop())
+		})
+		return b.fill(ctx, data)
+	}
+	err = prepare(&boardRun{installation: &installation{options: o}, added: ours}, data, "")
+	if o.Binary, o.Profiles = r.Bench.Beside, ""; err == nil && o.Binary != "" {
+		other := &boardRun{installation: &installation{options: o}, added: theirs, isOther: true}
+		err = prepare(other, data+"-beside", "other version: ")
+	}
+	if err != nil {
 		return fmt.Errorf("storing the orders: %w", err)
 	}
-	g := new(Goals)
-	if err = b.start(ctx, data); err == nil {
-		err = b.measure(ctx, g, r.report)
+	if err = tasks.Together(ctx, runs...); err == nil {
+		g.addWatching(ours, theirs)
 	}
-	return r.printGoals(g, errors.Join(err, b.stop()))
+	return r.printGoals(g, err)
 }
 
 // start starts weir up on a folder, and a producer for it. The caller must call stop, even after an error.
@@ -121,36 +148,40 @@ func (b *boardRun) fill(ctx context.Context, data string) (err error) {
 	return WriteFile(done, func(io.Writer) error { return nil })
 }
 
-// measure sends orders while nobody, one viewer and then many viewers have the board open.
-func (b *boardRun) measure(ctx context.Context, g *Goals, report func(string)) error {
-	ctx, cancel := context.WithTimeout(ctx, b.options.timeLimit()+3*(b.options.Warm+b.options.Measure))
+// measure sends orders while nobody watches, while Home is open, and while one and then many viewers have the board
+// open. Another version adds no goals, and gets only one viewer.
+func (b *boardRun) measure(ctx context.Context, g *Goals) error {
+	ctx, cancel := context.WithTimeout(ctx, b.options.timeLimit()+8*(b.options.Warm+b.options.Measure))
 	defer cancel()
 	err := errors.Join(b.server.awaitFacts(ctx), b.server.awaitCalm(ctx))
 	if err == nil {
 		b.shop, err = newBoardShop(ctx, b.server)
 	}
-	if err != nil {
-		return err
-	}
-	unwatched, err := b.sell(ctx, nil, "unwatched")
 	if err == nil {
-		_, err = b.server.awaitIdle(ctx)
+		_, err = b.measureHome(ctx, "quiet", quietPause)
 	}
 	if err != nil {
 		return err
 	}
-	v, err := openBoard(ctx, b.server, boardPanels(time.Now()))
+	unwatched, err := b.measureHome(ctx, "home", boardPause)
+	if err != nil {
+		return err
+	}
+	v, err := b.open(ctx, boardPanels(time.Now()))
 	if err != nil {
 		return err
 	}
 	defer v.close()
-	one, err := b.sell(ctx, v, "board")
+	one, err := b.sell(ctx, v, boardPause, "board")
 	if err != nil {
 		return err
 	}
 	delays := v.takeDelays()
+	if b.noteAdded("board", unwatched, one, delays); b.isOther {
+		return nil
+	}
 	for i, p := range v.panels {
-		report(fmt.Sprintf("BOARD %s: delay_ms %s", p.title, delays[i]))
+		b.report(fmt.Sprintf("BOARD %s: delay_ms %s", p.title, delays[i]))
 	}
 	g.addBoard(delays, unwatched, one)
 
@@ -160,7 +191,7 @@ func (b *boardRun) measure(ctx context.Context, g *Goals, report func(string)) e
 	if err := crowd.openAll(ctx, 0); err != nil {
 		return err
 	}
-	many, err := b.sell(ctx, v, "viewers")
+	many, err := b.sell(ctx, v, boardPause, "viewers")
 	if err = errors.Join(err, crowd.broken()); err == nil {
 		g.add(rowOther, fmt.Sprintf("%d viewers of that board, against one", b.viewers),
 			fmt.Sprintf("%.2f cores, %.1f × the CPU; p99 %d ms", many.cores, many.cores/one.cores,
@@ -171,25 +202,32 @@ func (b *boardRun) measure(ctx context.Context, g *Goals, report func(string)) e
 }
 
 // sell sends orders, and measures the server from the end of the warm-up on. If there is a viewer, it then waits until
-// that has seen them all.
-func (b *boardRun) sell(ctx context.Context, v *viewer, part string) (load boardLoad, err error) {
+// that has seen them all. A quiet shop is measured twice as long, and gets its first order after the warm-up.
+func (b *boardRun) sell(ctx context.Context, v *viewer, pause time.Duration, part string) (load boardLoad, err error) {
 	o, began, profiled := b.options, time.Now(), noProfile
+	nextOrder := began
+	if pause > boardPause {
+		o.Measure, nextOrder = 2*o.Measure, began.Add(o.Warm)
+	}
 	var cpu time.Duration
 	var from time.Time
 	var samples int64
-	for due := began; due.Sub(began) < o.Warm+o.Measure; due = due.Add(time.Second / boardRate) {
+	for due := began; due.Sub(began) < o.Warm+o.Measure; due = due.Add(boardPause) {
 		if err := errors.Join(wait(ctx, time.Until(due)), b.server.check()); err != nil {
 			return load, err
 		}
 		if from.IsZero() && due.Sub(began) >= o.Warm {
 			cpu, from, profiled = b.server.cpu(), time.Now(), b.server.profile(ctx, o.Profiles, part)
 		}
-		b.shop.next(func(kind change, r record) {
-			if v != nil {
-				v.expect(kind, !from.IsZero())
-			}
-			b.send(ctx, r)
-		})
+		if !due.Before(nextOrder) {
+			nextOrder = nextOrder.Add(pause)
+			b.shop.next(func(kind change, r record) {
+				if v != nil {
+					v.expect(kind, !from.IsZero())
+				}
+				b.send(ctx, r)
+			})
+		}
 		if resident, err := b.server.resident(); err != nil {
 			return load, err
 		} else if !from.IsZero() {

@@ -24,7 +24,8 @@ const (
 // panel is a followed route.
 type panel struct {
 	title, path, query string
-	counts             change
+	counts             change        // 0 if its count isn't checked
+	interval           time.Duration // between frames
 }
 
 // boardPanels returns a board of twelve. Its ranges start on fixed days, so that each count can only rise. The periods
@@ -34,20 +35,23 @@ func boardPanels(now time.Time) []panel {
 	month := "from=" + now.UTC().AddDate(0, 0, -29).Format(time.DateOnly)
 	const figure, auto, sales = "/v1/metrics/", "&source=auto&convert=true", orderPaid | orderRefunded
 	compared := month + auto + "&window=all&compare=previous"
+	of := func(title, path, query string, counts change) panel {
+		return panel{title, path, query, counts, boardInterval}
+	}
 	return []panel{
-		{"sales today", figure + "total_sales", today + auto + "&window=1m&compare=previous", sales},
-		{"sales by day", figure + "total_sales", month + auto + "&window=day&compare=previous", sales},
-		{"net sales by country", figure + "net_sales", compared + "&by=country", sales},
-		{"best sellers", figure + "product_sales", compared + "&by=product_id&top=10", orderPaid},
-		{"refund rate", figure + "refund_rate", compared, orderPaid},
-		{"paid orders", figure + "paid_orders", compared, orderPaid},
-		{"average order", figure + "average_order_value", compared, orderPaid},
-		{"returning rate", figure + "returning_customer_rate", compared, orderPlaced},
-		{"time to deliver", figure + "time_to_deliver", month + auto + "&window=all", orderDelivered},
-		{"value not shipped", figure + "unshipped_value", "window=all" + auto, orderPaid},
-		{"newest orders", "/v1/orders", "limit=10", orderPlaced},
-		{"cohorts", "/v1/facts/orders",
-			"by=first_order_month,months_since_first_order&value=distinct(customer)&value=count", orderPlaced},
+		of("sales today", figure+"total_sales", today+auto+"&window=1m&compare=previous", sales),
+		of("sales by day", figure+"total_sales", month+auto+"&window=day&compare=previous", sales),
+		of("net sales by country", figure+"net_sales", compared+"&by=country", sales),
+		of("best sellers", figure+"product_sales", compared+"&by=product_id&top=10", orderPaid),
+		of("refund rate", figure+"refund_rate", compared, orderPaid),
+		of("paid orders", figure+"paid_orders", compared, orderPaid),
+		of("average order", figure+"average_order_value", compared, orderPaid),
+		of("returning rate", figure+"returning_customer_rate", compared, orderPlaced),
+		of("time to deliver", figure+"time_to_deliver", month+auto+"&window=all", orderDelivered),
+		of("value not shipped", figure+"unshipped_value", "window=all"+auto, orderPaid),
+		of("newest orders", "/v1/orders", "limit=10", orderPlaced),
+		of("cohorts", "/v1/facts/orders",
+			"by=first_order_month,months_since_first_order&value=distinct(customer)&value=count", orderPlaced),
 	}
 }
 

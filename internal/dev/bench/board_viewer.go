@@ -21,8 +21,9 @@ const (
 
 // viewer follows a board, and notes when each panel's count has reached each event.
 type viewer struct {
-	ws   *websocket.Conn
-	done chan struct{}
+	ws      *websocket.Conn
+	done    chan struct{}
+	refused func(title string) // nil: a refused panel is an error
 
 	mu     sync.Mutex
 	panels []*shownPanel
@@ -47,14 +48,14 @@ type bodyPart struct {
 }
 
 // openBoard subscribes to the panels, and waits until all have loaded. No events may be on their way.
-func openBoard(ctx context.Context, server *child, panels []panel) (v *viewer, err error) {
-	v = &viewer{done: make(chan struct{})}
+func openBoard(ctx context.Context, server *child, panels []panel, refused func(string)) (v *viewer, err error) {
+	v = &viewer{done: make(chan struct{}), refused: refused}
 	for _, p := range panels {
 		v.panels = append(v.panels, &shownPanel{panel: p, parts: map[string]bodyPart{}})
 	}
 	var frames []string
 	for i, sub := range v.subscriptions() {
-		frames = append(frames, subFrame(i, sub, boardInterval))
+		frames = append(frames, subFrame(i, sub, panels[i].interval))
 	}
 	if v.ws, err = dialAndSend(ctx, server.listen, frames...); err != nil {
 		return nil, err
@@ -105,11 +106,17 @@ func (v *viewer) apply(data []byte, now time.Time) error {
 		More     bool
 		Response struct{ Error any }
 	}
-	if err := json.Unmarshal(data, &f); err != nil || f.Type == "error" || f.Response.Error != nil {
-		return errors.Join(err, fmt.Errorf("unexpected frame from the server: %.500q", data))
-	}
+	err := json.Unmarshal(data, &f)
 	var i int
-	if _, err := fmt.Sscanf(f.ID, "p%d", &i); err != nil || f.Type != "snap" && f.Type != "delta" {
+	found, _ := fmt.Sscanf(f.ID, "p%d", &i)
+	switch isRefused := f.Type == "error" || f.Response.Error != nil; {
+	case isRefused && found == 1 && v.refused != nil:
+		v.panels[i].isLoaded, v.panels[i].counts = true, 0
+		v.refused(v.panels[i].title)
+		return nil
+	case isRefused || err != nil:
+		return errors.Join(err, fmt.Errorf("unexpected frame from the server: %.500q", data))
+	case found == 0 || f.Type != "snap" && f.Type != "delta":
 		return nil
 	}
 	p := v.panels[i]
@@ -219,7 +226,7 @@ func (v *viewer) awaitAll(ctx context.Context, server *child) error {
 			return false, v.err
 		}
 		for _, p := range v.panels {
-			if n := p.last - p.first; !p.isLoaded || n != len(p.sent) {
+			if n := p.last - p.first; !p.isLoaded || p.counts != 0 && n != len(p.sent) {
 				return false, fmt.Errorf("the panel %q has counted %d of %d events", p.title, n, len(p.sent))
 			}
 		}

@@ -18,8 +18,8 @@
 //	attack.go                            a card tester's ring against unrelated orders, and one more order in it
 //	fleet.go, lookups.go                 order lookups on several view servers, during a rolling restart
 //	clients.go, client.go, queries.go    many websockets and queries
-//	board.go, board_shop.go,
-//	board_viewer.go                      a board of twelve panels: its delay, and what its viewers cost
+//	board.go, board_home.go,
+//	board_shop.go, board_viewer.go       a board of twelve panels, and Home: their delay, and what their viewers cost
 //	decide.go                            answers to checkouts
 //	answers.go                           the same in a shop with history, and beside other work
 //	installation.go, usage.go            a running weir for a live stream, and what it uses
