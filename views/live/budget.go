@@ -61,7 +61,7 @@ func (q *question) isResting(now time.Time) bool { return q.credit < 0 || now.Be
 // chooseOwners makes each shared question the business of the subscriber with the least work. Otherwise a client could
 // slow down another's question by following it first. The caller holds r.mu.
 func (r *responses) chooseOwners() {
-	work := map[string]time.Duration{}
+	work := map[client]time.Duration{}
 	for _, q := range r.questions {
 		for subscriber := range q.subscribers {
 			work[subscriber] += q.cost + time.Millisecond
@@ -112,7 +112,7 @@ func (r *responses) pay(passed time.Duration, isBacklog bool) {
 	r.chooseOwners()
 	usual := min(maxCredit, maxCreditOfAll/time.Duration(max(1, len(r.questions))))
 	need := func(q *question) time.Duration { return min(usual+q.reserve-q.credit, passed/timePerWorkOfOne) }
-	byOwner := map[string]*account{}
+	byOwner := map[client]*account{}
 	var accounts []*account
 	for _, q := range r.questions {
 		if q.credit = min(q.credit, usual+q.reserve); need(q) == 0 {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -88,6 +89,45 @@ func TestStuckConnectionsMakeWayForOneThatReads(t *testing.T) {
 			t.Errorf("the same client's reading connection gets %s", reader.State(figure).Problem)
 		}
 	})
+}
+
+func TestASlowConnectionIsCutForOthersOnlyIfAllMemoryIsShort(t *testing.T) {
+	for name, isShort := range map[string]bool{"one share is full": false, "the total is short": true} {
+		t.Run(name, func(t *testing.T) {
+			withBudget(t, 8<<20)
+			inSite(t, func(t *testing.T, s *site) {
+				s.set("a", strings.Repeat("x", 50<<10))
+				wall := clientOn(t, s.pipe(t))
+				wall.send(map[string]any{"type": "hello", "token": "wall"})
+				_, _, err := wall.ws.ReadMessage() // the welcome
+				must(t, err)
+				large := strings.Repeat("x", 200<<10)
+				requests := s.many(20, func(p *stub) { p.body = large })
+				greedy := s.followAs("greedy", requests...)
+				isRefused := func(r string) bool { return greedy.State(r).Status == http.StatusTooManyRequests }
+				if !slices.ContainsFunc(requests, isRefused) {
+					t.Fatal("the greedy client's share isn't full")
+				}
+				wall.sub("a", figure, 100, nil)
+				time.Sleep(time.Second)
+				if others := fair.Memory.Passing(); isShort {
+					used, total := fair.Memory.Usage()
+					others.Resize("", total-used-total/8)
+					defer others.Release()
+				}
+				for i := range 10 { // each change makes the greedy client's questions ask for memory again
+					s.set("b", i)
+					time.Sleep(time.Second)
+				}
+				for data := []byte(nil); err == nil && len(data) < 50<<10; {
+					_, data, err = wall.ws.ReadMessage()
+				}
+				if isCut := err != nil; isCut != isShort {
+					t.Errorf("reading the wall's snapshot after 11 s: %v", err)
+				}
+			})
+		})
+	}
 }
 
 func TestALargeDeltaIsNotCopiedForEachSubscription(t *testing.T) {

@@ -46,7 +46,7 @@ func (r *responses) takesOver(topic string, refusal error) bool {
 }
 
 // open returns the feed of a topic that a route answers. The filter still has its masks.
-func (r *responses) open(topic string, filter url.Values, by route.Client, owner string) (Feed, error) {
+func (r *responses) open(topic string, filter url.Values, by route.Client, owner client) (Feed, error) {
 	routes := r.routes.Load()
 	path, params, s := routeOf(topic, filter)
 	request, err := routes.Follow(by, path, params)

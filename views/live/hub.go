@@ -8,7 +8,6 @@ import (
 	"net/http"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/gorilla/websocket"
@@ -60,7 +59,7 @@ type Hub struct {
 	pending   *pending
 	slots     *fair.Slots // how many cohorts may read rows at once
 	memory    *fair.Budget
-	shortAt   atomic.Int64 // when something last found no memory, in Unix nanoseconds
+	shortAt   sync.Map // payer or everybody → when it last found no memory
 	epoch     string
 	// spreading is held by the cohort that gives its subscribers a frame: one after the other they are quick, all at once each is as
 	// slow as all together. It is taken after cohort.mu.

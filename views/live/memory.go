@@ -56,13 +56,34 @@ func memoryOf(frames []*frame) (bytes int) {
 	return bytes
 }
 
-// reserve resizes a hold. If there is no room, the next ticks cut off the connections that are in the way.
+// reserve resizes a hold. If there is no room, the next ticks cut off the connections that are in the way: the payer's
+// own, or anybody's if the whole budget is short.
 func (h *Hub) reserve(hold *fair.Hold, payer string, bytes int) bool {
 	hasRoom := hold.Resize(payer, bytes)
 	if !hasRoom {
-		h.shortAt.Store(time.Now().UnixNano())
+		if h.shortAt.Store(payer, time.Now()); h.memory.IsShort() {
+			h.shortAt.Store(everybody{}, time.Now())
+		}
 	}
 	return hasRoom
+}
+
+// everybody is the key in Hub.shortAt for a shortage of the whole budget.
+type everybody struct{}
+
+// isShort reports whether a payer, or everybody, has just found no memory.
+func (h *Hub) isShort(payer any, now time.Time) bool {
+	at, ok := h.shortAt.Load(payer)
+	return ok && now.Sub(at.(time.Time)) < cutAfter
+}
+
+// forgetShortages drops the shortages that are over, so that the payers' names don't pile up.
+func (h *Hub) forgetShortages(now time.Time) {
+	for payer, at := range h.shortAt.Range {
+		if !h.isShort(payer, now) {
+			h.shortAt.CompareAndDelete(payer, at)
+		}
+	}
 }
 
 // hold changes the memory of the frames that are queued or being written, and reports whether the client has room. The
@@ -83,8 +104,8 @@ func (c *conn) holdSubscriptions(n int) bool {
 
 // isInTheWay reports whether the connection sits on memory that somebody else is waiting for. The caller holds c.mu.
 func (c *conn) isInTheWay(now time.Time) bool {
-	isShort := now.Sub(time.Unix(0, c.hub.shortAt.Load())) < cutAfter
-	return isShort && c.held > freeQueueBytes && !c.writingSince.IsZero() && now.Sub(c.writingSince) > cutAfter
+	isStuck := c.held > freeQueueBytes && !c.writingSince.IsZero() && now.Sub(c.writingSince) > cutAfter
+	return isStuck && (c.hub.isShort(c.payer, now) || c.hub.isShort(everybody{}, now))
 }
 
 // memory returns the size of an answer's rows.

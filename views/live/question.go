@@ -42,8 +42,8 @@ type question struct {
 	asker   route.Client // in whose queue the first request waits
 	answer  *answer      // nil until there is one
 
-	subscribers map[string]int // how many subscriptions each client has
-	owner       string         // the client whose shares of time and memory it uses
+	subscribers map[client]int // how many subscriptions each client has
+	owner       client         // whose shares of time and memory it uses
 
 	dueSince    time.Time // zero unless it has to be asked
 	behindSince time.Time // the answer lacks changes from then on; zero if it is current
@@ -155,7 +155,7 @@ func (r *responses) askFirst(ctx context.Context, q *question) bool {
 // ask runs the request, and hands its answer to the cohorts. The first request has no lane.
 func (r *responses) ask(ctx context.Context, q *question, in *lane) {
 	r.mu.Lock()
-	m := &meter{ctx: ctx, lane: in, client: q.owner}
+	m := &meter{ctx: ctx, lane: in, client: q.owner.name}
 	r.mu.Unlock()
 	m.resume()
 	r.mu.Lock()
@@ -206,7 +206,7 @@ func (r *responses) limit(q *question, a *answer, now time.Time) *answer {
 	case a.bytes > maxResponseBytes:
 		failed = withProblem(failed, http.StatusUnprocessableEntity, fmt.Sprintf("a followed response can have at most "+
 			"%d MiB; use a shorter range, a filter or a lower limit", maxResponseBytes>>20))
-	case (q.answer == nil || a.memory() != q.answer.memory()) && !r.hub.reserve(q.memory, q.owner, a.memory()):
+	case (q.answer == nil || a.memory() != q.answer.memory()) && !r.hub.reserve(q.memory, q.owner.payer(), a.memory()):
 		failed = withProblem(failed, http.StatusTooManyRequests, noMemory)
 	case !isPassing(a.status) || a.rows == nil || now.Sub(q.behindSince) < keepFailedFor:
 		return a

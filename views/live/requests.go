@@ -115,7 +115,7 @@ func (c *conn) subscribe(f *clientFrame) {
 		}
 		if isRoute || c.hub.responses.takesOver(f.Topic, err) {
 			hadMasks = false // the route reveals them itself, and keeps them out of its problems
-			feed, err = c.hub.responses.open(f.Topic, f.filter(), asker, by.name)
+			feed, err = c.hub.responses.open(f.Topic, f.filter(), asker, by)
 		}
 		if err == nil {
 			co, err = c.hub.cohort(feed, interval, by, epoch, private)

@@ -143,7 +143,7 @@ func (r *responses) join(c *cohort, wanted *question) {
 		ctx, cancel := context.WithCancel(r.hub.ctx)
 		q, r.questions[wanted.key] = wanted, wanted
 		q.cohorts, q.wake, q.cancel = map[*cohort]struct{}{}, make(chan struct{}, 1), cancel
-		q.changedAt, q.subscribers, q.memory = r.changedAt, map[string]int{}, r.hub.memory.Lasting()
+		q.changedAt, q.subscribers, q.memory = r.changedAt, map[client]int{}, r.hub.memory.Lasting()
 		r.hub.wait.Go(func() { r.follow(ctx, q) })
 	}
 	q.asker, q.cohorts[c] = wanted.asker, struct{}{} // so that one client's full queue doesn't keep others waiting
@@ -172,13 +172,13 @@ func (r *responses) count(s *subscription, change int) {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	q, name := s.cohort.response.question, s.client.name
-	if q.subscribers[name] += change; q.subscribers[name] == 0 {
-		delete(q.subscribers, name)
+	q, by := s.cohort.response.question, s.client
+	if q.subscribers[by] += change; q.subscribers[by] == 0 {
+		delete(q.subscribers, by)
 	}
 	isUnanswered := q.answer == nil || q.answer.status == http.StatusTooManyRequests
-	if isUnanswered && change > 0 && q.subscribers[name] == 1 {
-		q.owner = name // the first subscriber may have no room for it
+	if isUnanswered && change > 0 && q.subscribers[by] == 1 {
+		q.owner = by // the first subscriber may have no room for it
 	}
 }
 

@@ -27,6 +27,7 @@ func (h *Hub) ticking(ctx context.Context) error {
 		panics.Contain(h.log, panics.Live, func() { h.tick(ctx, now) })
 		panics.Contain(h.log, panics.Live, func() { h.responses.tick(time.Now()) })
 		h.dropCohorts(now)
+		h.forgetShortages(now)
 	}
 	return nil
 }

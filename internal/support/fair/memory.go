@@ -30,6 +30,13 @@ func (b *Budget) Usage() (used, total int) {
 	return b.used, b.total
 }
 
+// IsShort reports whether the budget itself is running out, rather than one client's share. That takes at least three
+// clients, because two always leave a quarter free.
+func (b *Budget) IsShort() bool {
+	used, total := b.Usage()
+	return total-used < total/4
+}
+
 // Passing returns an empty hold for memory that is soon released, such as a response.
 func (b *Budget) Passing() *Hold { return &Hold{budget: b, weight: 2} }
 
