@@ -14,7 +14,8 @@ func Windows(name string, zone *time.Location) (func(event.UnixMilli) Span, erro
 		name = "day"
 	}
 	for i := range allUnits {
-		if q := (&Query{unit: &allUnits[i]}); q.unit.name == name {
+		if allUnits[i].name == name {
+			q := &Query{unit: &allUnits[i]}
 			return func(at event.UnixMilli) Span { return q.span(q.unit.floor(at.Time().In(zone))) }, nil
 		}
 	}

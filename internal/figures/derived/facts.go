@@ -18,6 +18,8 @@ import (
 const (
 	queryWithin = 5 * time.Minute
 	fillPause   = 200 * time.Millisecond
+
+	followedBytes = 8 << 20 // enough to follow the survey of some 10,000 orders
 )
 
 // ErrFilling means that the facts lack an unknown part of the orders, so that no count would be right.
@@ -29,7 +31,9 @@ type Facts struct {
 	Behind bool // it lacks the latest changes before AsOf
 	Close  func()
 
-	source facts.Source
+	source  facts.Source
+	results *scan.Cache
+	follows bool // queries are brought up to date from the changes, if that takes little memory
 }
 
 // OpenFacts returns the current facts, which the caller must close. While they are being filled, it retries for the
@@ -42,7 +46,7 @@ func (t *Tables) OpenFacts(ctx context.Context, wait time.Duration) (*Facts, err
 			return nil, err
 		}
 		if e := source.Extent(); !e.Partial || e.Behind {
-			return &Facts{AsOf: asOf, Behind: e.Partial, Close: release, source: source}, nil
+			return &Facts{AsOf: asOf, Behind: e.Partial, Close: release, source: source, results: &t.results}, nil
 		}
 		if release(); !time.Now().Before(until) || !retry.Pause(ctx, fillPause) {
 			return nil, ErrFilling
@@ -50,10 +54,17 @@ func (t *Tables) OpenFacts(ctx context.Context, wait time.Duration) (*Facts, err
 	}
 }
 
-// Query returns the groups of a query on the orders.
+// Query returns the groups of a query on the orders, which the caller must not modify. While the store's orders don't
+// change, it repeats the result. It usually doesn't follow changes, because that can take memory for each order.
 func (f *Facts) Query(ctx context.Context, q facts.Query) ([]facts.Group, error) {
 	q.Extra = true
-	result, err := scan.Engine{Timeout: queryWithin}.Run(ctx, f.source, q)
+	engine, source := scan.Engine{Timeout: queryWithin}, f.source
+	if _, isVersioned := source.(facts.Versioned); isVersioned && f.follows {
+		engine.Cache, engine.Memory = f.results, followedBytes
+	} else if isVersioned {
+		engine.Cache, source = f.results, struct{ facts.Source }{source}
+	}
+	result, err := engine.Run(ctx, source, q)
 	return result.Groups, err
 }
 
@@ -107,10 +118,11 @@ type Shop struct {
 
 // Survey counts the orders by their traits. It fetches single orders only for the delays of fraud reports.
 func (f *Facts) Survey(ctx context.Context) (*Shop, error) {
-	s := new(Shop)
+	s, followed := new(Shop), *f
+	followed.follows = true // an open list of orders asks for it every second
 	values := []facts.Value{Value(facts.Count, ""), Value(facts.Min, stored.Started), Value(facts.Max, stored.LastAt),
 		Value(facts.Max, stored.Imported), Value(facts.Min, facts.CreatedAt), Value(facts.Max, facts.CreatedAt)}
-	err := f.ByTraits(ctx, facts.Period{}, values, func(t stored.Traits, v []float64) {
+	err := followed.ByTraits(ctx, facts.Period{}, values, func(t stored.Traits, v []float64) {
 		all := t.Summary(Time(v[1]))
 		all.Newest, all.NewestImported = Time(v[2]), Time(v[3])
 		s.AddAlike(&all, int(v[0]))

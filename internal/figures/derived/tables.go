@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"weir/internal/figures/facts"
+	"weir/internal/figures/facts/scan"
 	"weir/topology/table"
 )
 
@@ -17,6 +18,8 @@ type Tables struct {
 	// round of storing, so work that nobody waits for should skip its turn.
 	IsLoading func() bool
 	Budget    *Budget
+
+	results scan.Cache
 }
 
 // Key identifies a row. If producers partition differently, several partitions have a row with the same id.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 
 	"weir/internal/figures/facts"
@@ -123,9 +124,16 @@ func (p *orderPage) keysFromFacts(ctx context.Context, r *questions.Reader, sele
 		}
 	}
 	p.ranking.Start(p.after, p.limit+1)
-	err = behind.Totals(ctx, r.Source, page.Keys, func(k facts.Key, minor int64, currency string) {
+	add := func(k facts.Key, minor int64, currency string) {
 		p.ranking.Add([]byte(k.ID), 0, k.CreatedAt, minor, []byte(currency))
-	})
+	}
+	if p.ranking.ByTotal || p.hasSum {
+		err = behind.Totals(ctx, r.Source, page.Keys, add)
+	} else { // the keys have all that it sorts by
+		for _, k := range slices.Backward(page.Keys) {
+			add(k, facts.Missing, "")
+		}
+	}
 	ranked := p.ranking.Keys()
 	if len(ranked) > p.limit {
 		ranked, next = ranked[:p.limit], &ranked[p.limit-1]

@@ -154,11 +154,12 @@ func (c *comparison) pairs(by shift, earlier facts.Period) (pairs []pair, _ erro
 	if c.windows == nil {
 		return []pair{{c.period, earlier}}, nil
 	}
+	back := by.backward()
 	for w, n := c.windows(c.period.From), 0; w.From < min(c.period.To, c.last+1); w, n = c.windows(w.To), n+1 {
 		if n > query.MaxPoints {
 			return nil, errTooManyPoints
 		}
-		start, exists := by.back(w.From)
+		start, exists := back(w.From)
 		before := c.windows(start)
 		if before.To = min(before.To, earlier.To); exists && before.To > max(before.From, c.first) {
 			pairs = append(pairs, pair{w, before})

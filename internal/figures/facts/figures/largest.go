@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"maps"
 	"slices"
 	"strings"
 
@@ -97,8 +96,7 @@ func (r *reading) largestValues(ctx context.Context, field string, t Term) (valu
 func (f Figure) ranksByValue() bool { return f.Kind == metric.Sum || f.Kind == metric.Distinct }
 
 // weight returns what series are ranked by: sums and distinct counts by their value, and the rest by their rows.
-func (r *reading) weight(s *series) (weight float64) {
-	terms := r.figure.Terms()
+func (r *reading) weight(s *series, terms []Term) (weight float64) {
 	for _, tallies := range s.points {
 		for i, c := range tallies {
 			switch {
@@ -115,20 +113,27 @@ func (r *reading) weight(s *series) (weight float64) {
 // keepLargest keeps the preferred series and then the largest, up to the limit for each currency. It merges the rest
 // into (other).
 func (r *reading) keepLargest(prefer []query.Series) {
-	weights, taken, terms := map[string]float64{}, map[string]int{}, r.figure.Terms()
-	for key, s := range r.series {
-		if r.isRanked(s.labels) {
-			weights[key] = r.weight(s)
-		}
+	type candidate struct {
+		key    string
+		weight float64
 	}
+	isPreferred, taken, terms := map[string]bool{}, map[string]int{}, r.figure.Terms()
 	for _, s := range prefer {
-		if delete(weights, keyOf(s.Labels)); r.isRanked(s.Labels) {
+		if isPreferred[keyOf(s.Labels)] = true; r.isRanked(s.Labels) {
 			taken[s.Labels[facts.Currency]]++
 		}
 	}
-	largestFirst := func(a, b string) int { return cmp.Or(cmp.Compare(weights[b], weights[a]), strings.Compare(a, b)) }
-	for _, key := range slices.SortedFunc(maps.Keys(weights), largestFirst) {
-		s := r.series[key]
+	candidates := make([]candidate, 0, len(r.series))
+	for key, s := range r.series {
+		if !isPreferred[key] && r.isRanked(s.labels) {
+			candidates = append(candidates, candidate{key, r.weight(s, terms)})
+		}
+	}
+	slices.SortFunc(candidates, func(a, b candidate) int {
+		return cmp.Or(cmp.Compare(b.weight, a.weight), strings.Compare(a.key, b.key))
+	})
+	for _, next := range candidates {
+		key, s := next.key, r.series[next.key]
 		if taken[s.labels[facts.Currency]]++; taken[s.labels[facts.Currency]] <= r.shape.SeriesN {
 			continue
 		}

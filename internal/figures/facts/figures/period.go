@@ -133,16 +133,24 @@ func days(p facts.Period) int {
 }
 
 // back returns a time's counterpart. If the earlier month has no such day, it returns that month's end and false.
-func (s shift) back(at int64) (int64, bool) {
+func (s shift) back(at int64) (int64, bool) { return s.backward()(at) }
+
+// backward returns back as a function that is cheap to call for many times.
+func (s shift) backward() func(at int64) (int64, bool) {
 	if s.zone == nil {
-		return at - s.millis, true
+		return func(at int64) (int64, bool) { return at - s.millis, true }
 	}
+	days := calendar("day", s.zone)
+	return func(at int64) (int64, bool) { return s.backOnCalendar(days, at) }
+}
+
+func (s shift) backOnCalendar(days windows, at int64) (int64, bool) {
 	t := time.UnixMilli(at).In(s.zone)
 	date := time.Date(t.Year(), t.Month()-time.Month(s.months), t.Day()-s.days, 0, 0, 0, 0, time.UTC)
 	switch {
 	case s.months != 0 && date.Day() != t.Day():
 		return event.StartOfDay(date.AddDate(0, 0, 1-date.Day()), s.zone).UnixMilli(), false
-	case calendar("day", s.zone)(at).From == at: // clocks can skip midnight
+	case days(at).From == at: // clocks can skip midnight
 		return event.StartOfDay(date, s.zone).UnixMilli(), true
 	}
 	return t.AddDate(0, -s.months, -s.days).UnixMilli(), true

@@ -6,7 +6,6 @@ import (
 	"maps"
 	"math"
 	"slices"
-	"strings"
 
 	"weir/internal/figures/facts"
 	"weir/topology/event"
@@ -33,11 +32,15 @@ type series struct {
 
 // keyOf returns a string that identifies a series and sorts by its labels.
 func keyOf(labels map[string]string) string {
-	var key strings.Builder
-	for _, name := range slices.Sorted(maps.Keys(labels)) {
-		key.WriteString(labels[name] + "\x00")
+	names, key := make([]string, 0, 8), make([]byte, 0, 128) // both stay on the stack
+	for name := range labels {
+		names = append(names, name)
 	}
-	return key.String()
+	slices.Sort(names)
+	for _, name := range names {
+		key = append(append(key, labels[name]...), 0)
+	}
+	return string(key)
 }
 
 // readFacts answers the question for one period from the facts.

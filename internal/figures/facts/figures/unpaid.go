@@ -65,9 +65,8 @@ func (r *Reader) placedIn(q facts.Query) facts.Query {
 	}) {
 		placed.Table = facts.Items
 	}
-	fields := scan.Fields(schema, placed.Table)
 	placed.Where = slices.DeleteFunc(where, func(c facts.Condition) bool {
-		return !slices.ContainsFunc(fields, func(f facts.Column) bool { return f.Name == c.Field })
+		return !scan.HasField(schema, placed.Table, c.Field)
 	})
 	return placed
 }

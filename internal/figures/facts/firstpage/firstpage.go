@@ -13,7 +13,8 @@ import (
 
 const (
 	maxLists     = 128
-	maxLength    = 256 // of a page that is kept
+	maxLength    = 256  // of a page that is kept
+	maxWhole     = 2048 // a longer page is kept if it is the whole list, and has at most so many keys
 	maxNameBytes = 8 << 10
 	maxChanges   = 8192 // orders of a list that an update can take
 	// keptFor is short, because a list's name may have a customer id, which must not outlast an erasure.
@@ -46,7 +47,7 @@ type page[K any] struct {
 // Get returns what the list's Scan would.
 func (c *Cache[K]) Get(src facts.Source, l List[K]) (keys []K, total int, err error) {
 	versioned, ok := src.(facts.Versioned)
-	if !ok || l.Length > maxLength || len(l.Name) > maxNameBytes {
+	if !ok || len(l.Name) > maxNameBytes {
 		return l.Scan(src, l.Length)
 	}
 	c.mu.Lock()
@@ -57,10 +58,13 @@ func (c *Cache[K]) Get(src facts.Source, l List[K]) (keys []K, total int, err er
 		err = l.update(next, old)
 	}
 	if errors.Is(err, facts.ErrTooDifferent) {
-		next.keys, next.total, err = l.Scan(src, 2*l.Length)
+		next.keys, next.total, err = l.Scan(src, l.Length+min(l.Length, maxLength))
 	}
 	if err != nil {
 		return nil, 0, err
+	}
+	if l.Length > maxLength && (next.total > maxWhole || len(next.keys) < next.total) {
+		return next.keys[:min(len(next.keys), l.Length)], next.total, nil
 	}
 	c.put(l.Name, next)
 	return slices.Clone(next.keys[:min(len(next.keys), l.Length)]), next.total, nil

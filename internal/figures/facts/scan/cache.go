@@ -3,8 +3,9 @@ package scan
 import (
 	"cmp"
 	"context"
+	"encoding/binary"
 	"errors"
-	"fmt"
+	"math"
 	"math/rand/v2"
 	"slices"
 	"sync"
@@ -69,27 +70,58 @@ type entry struct {
 	renewAt, expiresAt time.Time
 }
 
-// keyOf returns a string that identifies a query, apart from its period.
-func keyOf(q facts.Query) string {
-	values, zone := q.Values, q.Zone
-	q.Values, q.Zone, q.Period = nil, nil, facts.Period{}
-	key := fmt.Appendf(nil, "%#v %s", q, zone)
-	for _, v := range values {
-		key = fmt.Appendf(key, " %q %#v %#v", v.Name, v.Aggregate, v.Under)
+// queryKey identifies a query, apart from its period. It is written by hand, because formatting the query would take
+// longer than updating its tracker.
+type queryKey []byte
+
+func keyOf(q facts.Query) queryKey {
+	key := make(queryKey, 0, 512).number(int(q.Table)).texts(q.Time, q.Zone.String(), q.Window).conditions(q.Where)
+	key = key.texts(q.By...).texts(q.Sort...).number(q.Limit).number(len(q.Values))
+	for _, v := range q.Values {
+		if key = key.texts(v.Name).aggregate(&v.Aggregate).number(bit(v.Under != nil)); v.Under != nil {
+			key = key.aggregate(v.Under)
+		}
 	}
-	return string(key)
+	return key.number(bit(q.Convert)).number(bit(q.RatedOnly)).number(bit(q.Extra))
+}
+
+func (k queryKey) number(n int) queryKey { return binary.AppendVarint(k, int64(n)) }
+
+func (k queryKey) texts(all ...string) queryKey {
+	k = k.number(len(all))
+	for _, text := range all {
+		k = append(k.number(len(text)), text...)
+	}
+	return k
+}
+
+func (k queryKey) conditions(all []facts.Condition) queryKey {
+	k = k.number(len(all))
+	for _, c := range all {
+		k = k.texts(c.Field, string(c.Operator)).texts(c.Values...)
+	}
+	return k
+}
+
+func (k queryKey) aggregate(a *facts.Aggregate) queryKey {
+	k = k.texts(string(a.Function), a.Field).conditions(a.Where)
+	return binary.AppendUvarint(k, math.Float64bits(a.Quantile))
+}
+
+func (k queryKey) period(p facts.Period) queryKey {
+	return binary.AppendVarint(binary.AppendVarint(k, p.From), p.To)
 }
 
 func (c *Cache) run(ctx context.Context, e Engine, src facts.Source, q facts.Query) (facts.Result, error) {
-	key := fmt.Sprintf("%s %q %t", keyOf(q), e.Exchange.Base, e.Exchange.Rate == nil)
+	key := keyOf(q).texts(e.Exchange.Base).number(bit(e.Exchange.Rate == nil))
 	if _, isVersioned := src.(facts.Versioned); !isVersioned {
-		key = fmt.Sprint(key, q.Period)
+		key = key.period(q.Period)
 	}
 	if len(key) > maxKeyBytes {
 		result, _, err := e.scan(ctx, src, q)
 		return result, err
 	}
-	n := c.entryFor(key, q.Period)
+	n := c.entryFor(string(key), q.Period)
 	release, err := e.await(ctx, n.turn, "") // under one name, so that there is no second slot
 	if err != nil {
 		return facts.Result{}, err

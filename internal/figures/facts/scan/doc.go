@@ -26,6 +26,7 @@
 //	cache.go       Cache: what is kept, and for how long
 //	tracker.go     brings a query's state to another version of the facts
 //	edges.go       the rows that a moving range will pass
+//	footprint.go   shows that changes leave queries about the past as they are
 //	reversible.go  the functions that need more state to take rows back
 //
 // The files for a Database:

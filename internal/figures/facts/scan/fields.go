@@ -40,6 +40,13 @@ func Fields(schema *facts.Schema, t facts.Table) []facts.Column {
 	return fields
 }
 
+// HasField reports whether Fields has one with a name.
+func HasField(schema *facts.Schema, t facts.Table, name string) bool {
+	_, hasBaseProduct := baseProductOf(schema, t)
+	return schema.Index(t, name) >= 0 || hasBaseProduct && name == facts.BaseProduct ||
+		slices.ContainsFunc(computedFields, func(c facts.Column) bool { return c.Name == name })
+}
+
 // DefaultTime returns the column that ranges and windows apply to, unless a query names another.
 func DefaultTime(t facts.Table) string {
 	if t == facts.Events {

@@ -3,7 +3,6 @@ package scan
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 
 	"weir/internal/figures/facts"
@@ -32,7 +31,7 @@ func (e Engine) List(ctx context.Context, src facts.Source, q facts.Query, after
 	limit := cmp.Or(q.Limit, defaultPage)
 	if e.Cache != nil && after == (facts.Key{}) && f.customers == nil { // a first order affects the others
 		page.Keys, page.Total, err = e.Cache.lists.Get(src, firstpage.List[facts.Key]{
-			Name: fmt.Sprint(keyOf(q), q.Period), Length: limit + 1, Compare: newestFirst,
+			Name: string(keyOf(q).period(q.Period)), Length: limit + 1, Compare: newestFirst,
 			Scan: func(part facts.Source, n int) ([]facts.Key, int, error) {
 				return e.list(ctx, part, q, after, n)
 			}})

@@ -3,6 +3,7 @@ package store
 import (
 	"encoding/binary"
 	"fmt"
+	"slices"
 
 	"weir/internal/figures/facts"
 )
@@ -147,13 +148,9 @@ func (r *overlayReader) read(column int, v *facts.Vector) error {
 	}
 	r.dictionary.start(v, r.columns[column].Column)
 	isText := r.columns[column].isText
+	skipColumns(r.orders, column-r.column)
 	for i := range r.orders {
 		o := &r.orders[i]
-		for skip := column - r.column; skip > 0; {
-			if _, isLast := o.next(); isLast {
-				skip--
-			}
-		}
 		for left, times := o.rows, 1; left > 0; left -= times {
 			cell, isLast := o.next()
 			if isLast {
@@ -170,6 +167,25 @@ func (r *overlayReader) read(column int, v *facts.Vector) error {
 	}
 	r.column = column + 1
 	return nil
+}
+
+// skipColumns moves cursors over n columns. Finding a cell has to wait for the one before it, so the cursors take turns,
+// which lets the CPU move several at once.
+func skipColumns(cursors []cursor, n int) {
+	for some := range slices.Chunk(cursors, 16) {
+		for range n {
+			for i := range some {
+				c := &some[i]
+				if head := c.cells[c.at]; head&0x81 == 1 { // nearly all columns are one short cell
+					c.at += 1 + int(head>>1)
+					continue
+				}
+				for isLast := false; !isLast; {
+					_, isLast = c.next()
+				}
+			}
+		}
+	}
 }
 
 func repeat[T any](s []T, value T, times int) []T {

@@ -19,6 +19,8 @@ const (
 type pickedOrders struct {
 	mu     sync.Mutex
 	orders map[pickedKey]*pickedOrder
+
+	differences sync.Map // two versions → the result of Since, without its snapshot
 }
 
 type pickedKey struct{ segment, serial int64 }

@@ -3,18 +3,29 @@ package store
 import (
 	"context"
 	"slices"
+	"time"
 
 	"weir/internal/figures/facts"
 )
 
-// Since implements facts.Versioned. It compares pointers, because commits copy only what they change.
+// Since implements facts.Versioned. It compares pointers, because commits copy only what they change. That takes a
+// pass over the overlays, so the queries of a page share it.
 func (n *Snapshot) Since(earlier facts.Versioned) (removed, added facts.Source) {
 	old, ok := earlier.(*Snapshot)
 	if !ok || old.store != n.store {
 		unrelated := &difference{Snapshot: n, isUnrelated: true}
 		return unrelated, unrelated
 	}
-	return n.difference(old.segments, n.segments), n.difference(n.segments, old.segments)
+	key := [2]uint64{old.version, n.version}
+	known, ok := n.store.picked.differences.Load(key)
+	if !ok {
+		known = &[2]difference{n.difference(old.segments, n.segments), n.difference(n.segments, old.segments)}
+		n.store.picked.differences.Store(key, known)
+		time.AfterFunc(pickedFor, func() { n.store.picked.differences.Delete(key) })
+	}
+	both := *known.(*[2]difference)
+	both[0].Snapshot, both[1].Snapshot = n, n
+	return &both[0], &both[1]
 }
 
 // difference has the orders that count in one snapshot and not in another.
@@ -25,8 +36,7 @@ type difference struct {
 	isUnrelated bool       // the snapshots are of different stores
 }
 
-func (n *Snapshot) difference(in, notIn []*segment) *difference {
-	d := &difference{Snapshot: n}
+func (n *Snapshot) difference(in, notIn []*segment) (d difference) {
 	for _, g := range in {
 		switch other := counterpart(notIn, g); {
 		case other == g:

@@ -113,6 +113,8 @@ func (n *Snapshot) Scan(ctx context.Context, r facts.Read, each func(*facts.Bloc
 func (s *Store) narrow(g *segment, r *facts.Read) []*segment {
 	const firstOrders = 32
 	switch {
+	case r.Skip != nil && r.Skip(g.created(s.schema)):
+		return nil
 	case r.Skip != nil:
 		column := s.schema.Index(facts.Orders, facts.CreatedAt)
 		return []*segment{g.overlayWith(func(_ int64, data []byte) bool {
