@@ -39,6 +39,7 @@ type site struct {
 	writes atomic.Int64 // to all connections
 
 	isLoading atomic.Bool
+	requests  atomic.Int64 // to any route
 
 	mu    sync.Mutex
 	pages map[string]*stub
@@ -67,7 +68,10 @@ func openSite(t *testing.T) *site {
 	s := &site{t: t, world: w, pages: map[string]*stub{}}
 	server := &route.Server{Catalogue: querytest.Catalogue(), Metrics: s.Table, Now: time.Now,
 		Logger: slog.New(slog.DiscardHandler)}
-	server.Loading = func(*url.URL) func(query.Meta) bool { return func(query.Meta) bool { return s.isLoading.Load() } }
+	server.Loading = func(*url.URL) func(query.Meta) bool {
+		s.requests.Add(1)
+		return func(query.Meta) bool { return s.isLoading.Load() }
+	}
 	s.hub.Follow(server)
 	handler := server.Handler((&questions.Routes{Server: server}).Feature(), route.Feature{Routes: func(r route.Router) {
 		for name, follows := range map[string]route.Follows{"figures": route.OnOrders, "stores": 0,

@@ -172,6 +172,9 @@ func (h *Hub) spread(changed Changed) {
 		return
 	}
 	if len(changed.Groups) > 0 || changed.All {
+		if h.responses.kept.Forget(changed.Groups); changed.All {
+			h.responses.kept.Clear()
+		}
 		h.responses.changed(route.OnMetrics)
 	}
 	for _, c := range h.allCohorts() {

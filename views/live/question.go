@@ -10,6 +10,7 @@ import (
 	"weir/internal/support/tasks"
 	"weir/topology/retry"
 	"weir/views/panics"
+	"weir/views/query"
 	"weir/views/route"
 )
 
@@ -41,6 +42,7 @@ type question struct {
 	cohorts map[*cohort]struct{}
 	asker   route.Client // in whose queue the first request waits
 	answer  *answer      // nil until there is one
+	trail   *query.Trail // what the answer has read; nil if it has to be asked anyway
 
 	subscribers map[client]int // how many subscriptions each client has
 	owner       client         // whose shares of time and memory it uses
@@ -52,6 +54,7 @@ type question struct {
 	answeredAt  time.Time
 	watermark   time.Time // when it was asked
 	isAsking    bool
+	mustAsk     bool // more than rows may have changed, so the trail proves nothing
 	readsFacts  bool
 	cost        time.Duration // of the last refresh
 	credit      time.Duration // it rests while this is negative
@@ -62,6 +65,12 @@ type question struct {
 
 // mark notes that the answer may be out of date.
 func (q *question) mark(now time.Time) {
+	q.mustAsk = true
+	q.suspect(now)
+}
+
+// suspect notes that rows have changed, which the answer may have read.
+func (q *question) suspect(now time.Time) {
 	if q.dueSince.IsZero() {
 		q.dueSince = now
 	}
@@ -152,21 +161,37 @@ func (r *responses) askFirst(ctx context.Context, q *question) bool {
 	return true
 }
 
-// ask runs the request, and hands its answer to the cohorts. The first request has no lane.
+// trustedTrail returns the trail that can spare a request, or nil. Answers also depend a little on the time, so a trail
+// is trusted only as long as a timer would wait.
+func (q *question) trustedTrail(now time.Time) *query.Trail {
+	if q.mustAsk || q.answer == nil || q.answer.status != http.StatusOK || q.answer.isUnsettled ||
+		now.Sub(q.askedAt) >= maxPoll {
+		return nil
+	}
+	return q.trail
+}
+
+// ask runs the request, unless nothing that it has read has changed, and hands its answer to the cohorts. The first
+// request has no lane.
 func (r *responses) ask(ctx context.Context, q *question, in *lane) {
 	r.mu.Lock()
 	m := &meter{ctx: ctx, lane: in, client: q.owner.name}
 	r.mu.Unlock()
 	m.resume()
 	r.mu.Lock()
-	last, askedAt := q.answer, time.Now()
-	q.dueSince, q.askedAt, q.watermark, q.isAsking = time.Time{}, askedAt, r.watermark, true
+	last, askedAt, watermark := q.answer, time.Now(), r.watermark
+	trail := q.trustedTrail(askedAt)
+	q.dueSince, q.isAsking, q.mustAsk = time.Time{}, true, false
 	r.mu.Unlock()
 
-	var next *answer
+	var next *answer // stays nil if the request is spared
 	if panics.Contain(r.hub.log, panics.Live, func() {
 		ctx, cancel := context.WithTimeout(tasks.WithMeter(ctx, m), askWithin)
 		defer cancel()
+		if trail.IsUnchanged(ctx) {
+			return
+		}
+		ctx, trail = r.kept.Follow(ctx)
 		ctx, end := r.hub.memory.Begin(ctx, m.client)
 		defer end()
 		next = nextAnswer(last, q.request.Ask(ctx), q.shape, q.request.Clocks, askedAt)
@@ -175,6 +200,10 @@ func (r *responses) ask(ctx context.Context, q *question, in *lane) {
 			"internal server error; see the server log for details"))
 	}
 	spent := m.finish()
+	if next == nil {
+		r.spare(q, spent)
+		return
+	}
 	r.hub.stats.refresh.Observe(spent.took.Seconds())
 	if isPassing(next.status) {
 		r.hub.stats.failures.Inc()
@@ -187,6 +216,7 @@ func (r *responses) ask(ctx context.Context, q *question, in *lane) {
 	}
 	now := time.Now()
 	q.charge(spent, next, now)
+	q.askedAt, q.watermark, q.trail = askedAt, watermark, trail
 	q.isAsking, q.answeredAt, q.readsFacts = false, now, spent.hasWaited
 	q.isSlowed = q.isResting(now) && last != nil && !q.answer.state.OutdatedSince.IsZero()
 	next = r.limit(q, next, now)
@@ -197,6 +227,15 @@ func (r *responses) ask(ctx context.Context, q *question, in *lane) {
 		q.behindSince = q.dueSince
 	}
 	r.show(q, next, now)
+}
+
+// spare notes that a question's answer is still current, and charges it for finding that out.
+func (r *responses) spare(q *question, spent effort) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	q.isAsking, q.behindSince = false, q.dueSince
+	q.credit = min(q.credit, max(q.credit-spent.took, -usualDebt))
+	r.show(q, q.answer, time.Now())
 }
 
 // limit replaces an answer that the server mustn't keep, and otherwise reserves its memory.

@@ -34,6 +34,7 @@ type responses struct {
 	changes       map[route.Follows]chan struct{}
 	cheap, costly *lane
 	refreshing    atomic.Int32 // cheap questions that are being asked
+	kept          query.Kept
 
 	mu        sync.Mutex
 	questions map[string]*question
@@ -98,8 +99,10 @@ func (r *responses) markAll(source route.Follows, now time.Time) {
 		if q.request.Follows&source == 0 {
 			continue
 		}
-		if q.changedAt = now; source == anySource || q.reads(source) {
+		if q.changedAt = now; source == anySource {
 			q.mark(now)
+		} else if q.reads(source) {
+			q.suspect(now)
 		}
 	}
 }
@@ -111,6 +114,7 @@ func (r *responses) tick(now time.Time) {
 		return
 	}
 	r.endLoading(now)
+	r.kept.Expire(now)
 	fresh, metrics, shop := r.hub.freshness(), routes.Catalogue.Set(), routes.Catalogue.CurrentShop()
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -126,8 +130,10 @@ func (r *responses) tick(now time.Time) {
 		if q.answer == nil {
 			continue
 		}
-		if !q.isAsking && (!q.dueSince.IsZero() || q.isDue(now, r.watermark)) {
-			q.mark(now) // also ends its rest
+		if !q.isAsking && q.isDue(now, r.watermark) {
+			q.mark(now)
+		} else if !q.isAsking && !q.dueSince.IsZero() {
+			q.suspect(now) // ends its rest
 		}
 		r.show(q, q.answer, now)
 		q.isSlowed = q.isSlowed && !q.answer.state.OutdatedSince.IsZero()

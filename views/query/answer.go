@@ -157,6 +157,10 @@ func Run(q *Query, src Metrics, now time.Time) (*Answer, error) {
 		return nil, err
 	}
 	defer release()
+	if kept, ok := src.(keptRows); ok {
+		kept.shop = q.catalogue.CurrentShop()
+		src = kept
+	}
 	progress := src.Progress() // before the rows: an answer is at least as fresh as it says
 	if q, err = q.closed(src, progress, now); err != nil {
 		return nil, err
@@ -194,7 +198,12 @@ func Run(q *Query, src Metrics, now time.Time) (*Answer, error) {
 
 // read answers one plan. Of the greatest series those of only are kept, or where that is nil those that are the greatest now.
 func (q *Query) read(src Metrics, plan Plan, only []string, a *Answer) (series []Series, kept []string, err error) {
-	t, err := Load(q, src, plan)
+	var t *Table
+	if rows, ok := src.(keptRows); ok {
+		t, err = rows.load(q, plan)
+	} else {
+		t, err = Load(q, src, plan)
+	}
 	if err != nil {
 		return nil, nil, err
 	}

@@ -8,4 +8,6 @@
 //
 // Calendar windows of other time zones are put together from stored windows and their subtotals (calendar.go, unit.go,
 // cover.go). Money is converted to the shop's base currency as rows are read (shop.go, convert.go).
+//
+// A query that live push repeats reads only the pieces of its range that have changed (kept.go, trail.go).
 package query

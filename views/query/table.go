@@ -29,6 +29,9 @@ type Table struct {
 	uncut    Segment // the latest of the plan's cuts for which a row had no subtotals
 	coverage coverage
 	kept     map[string]string // see keep
+
+	rowsRead  int
+	expiresAt event.UnixMilli // the watermark at which the oldest of those rows stop counting
 }
 
 // group is one cell for each term of the query; nil where no row matched.
@@ -46,7 +49,20 @@ var (
 
 // Load answers the query's plan from the rows of src.
 func Load(q *Query, src Metrics, plan Plan) (*Table, error) {
-	t := &Table{q: q, src: src, plan: plan, buckets: map[Bucket]map[string]*group{}, maxRows: MaxRows}
+	t, err := newTable(q, src, plan)
+	if err == nil {
+		err = t.loadPlan()
+	}
+	if err != nil {
+		return nil, err
+	}
+	return t, t.withoutUncut()
+}
+
+// newTable returns an empty table, unless the plan has too many windows.
+func newTable(q *Query, src Metrics, plan Plan) (*Table, error) {
+	t := &Table{q: q, src: src, plan: plan, buckets: map[Bucket]map[string]*group{}, maxRows: MaxRows,
+		expiresAt: endOfTime}
 	if q.converts {
 		t.coverage.missing, t.kept = map[string]bool{}, map[string]string{}
 	}
@@ -54,21 +70,38 @@ func Load(q *Query, src Metrics, plan Plan) (*Table, error) {
 		return nil, wrong("from", "the range has more than %d windows of %s; use a shorter range or a coarser window",
 			MaxPoints, q.Window)
 	}
-	for _, s := range plan.Segments {
+	return t, nil
+}
+
+func (t *Table) loadPlan() error {
+	for _, s := range t.plan.Segments {
 		if err := t.load(s); err != nil {
-			return nil, err
+			return err
 		}
 	}
 	rows := 0
-	for _, cut := range plan.cuts {
-		start := window.Floor(cut.From, cut.Window.Size)
-		for i := range q.terms {
-			if err := t.scan(src, i, Segment{cut.Window, start, start + 1}, &cut, &rows); err != nil {
-				return nil, err
+	for _, cut := range t.plan.cuts {
+		for i := range t.q.terms {
+			if err := t.scan(t.src, i, cut.rowOfCut(), &cut, &rows); err != nil {
+				return err
 			}
 		}
 	}
-	return t, t.withoutUncut()
+	return nil
+}
+
+// rowOfCut returns the window that a cut is a part of.
+func (s Segment) rowOfCut() Segment {
+	start := window.Floor(s.From, s.Window.Size)
+	return Segment{s.Window, start, start + 1}
+}
+
+// keys returns the first key of a metric's rows in the segment, and their limit.
+func (s Segment) keys(m *metric.Metric) (start, limit string) {
+	if s.To == endOfTime {
+		s.To += 1000
+	}
+	return metric.Range(m.Name, s.Window.Name, s.From, s.To)
 }
 
 // keep returns a copy of a part of a row's key, which is only valid during the scan.
@@ -162,13 +195,11 @@ func (t *Table) load(s Segment) error {
 
 func (t *Table) scan(src Metrics, i int, s Segment, cut *Segment, rows *int) error {
 	term := &t.q.terms[i]
-	start, limit := metric.Range(term.def.Name, s.Window.Name, s.From, s.To)
-	if s.To == endOfTime {
-		_, limit = metric.Range(term.def.Name, s.Window.Name, 0, endOfTime+1000)
-	}
+	start, limit := s.keys(term.def)
 	in := scan{table: t, term: term, i: i, window: s.Window, prefix: len(term.def.Name) + 1 + len(s.Window.Name) + 1,
 		reader: term.def.NewReader(src.Progress().Definitions), cut: cut, spare: &table.Cell{}}
 	return src.Scan(start, limit, func(key string, value []byte) error {
+		t.rowsRead++
 		if *rows++; *rows > t.maxRows {
 			return errTooManyRows
 		}
@@ -213,7 +244,10 @@ func (in *scan) row(key string, value []byte) error {
 			return err
 		}
 		in.lastText, in.lastStart = strings.Clone(text), event.UnixMilli(at.UnixMilli())
-		in.expired = in.window.Fixed() && in.window.End(in.lastStart).Add(in.window.Retention) <= in.table.plan.Watermark
+		expiresAt := in.window.End(in.lastStart).Add(in.window.Retention)
+		if in.expired = in.window.Fixed() && expiresAt <= in.table.plan.Watermark; !in.expired {
+			in.table.expiresAt = min(in.table.expiresAt, expiresAt)
+		}
 	}
 	if in.expired {
 		return nil
@@ -287,7 +321,7 @@ func (t *Table) add(b Bucket, label []byte, i int, c *table.Cell) (adopted bool,
 		}
 	}
 	if g == nil {
-		if t.groups++; !t.q.merges() && t.q.SeriesN == 0 && t.groups > MaxPoints {
+		if t.groups++; t.hasTooManyPoints() {
 			return false, errTooManyPoints
 		}
 		g = &group{cells: make([]*table.Cell, len(t.q.terms))}
@@ -298,6 +332,10 @@ func (t *Table) add(b Bucket, label []byte, i int, c *table.Cell) (adopted bool,
 		return true, nil
 	}
 	return false, t.q.terms[i].def.Merge(g.cells[i], c)
+}
+
+func (t *Table) hasTooManyPoints() bool {
+	return !t.q.merges() && t.q.SeriesN == 0 && t.groups > MaxPoints
 }
 
 func (t *term) matches(tokens []string) bool {

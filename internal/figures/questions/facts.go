@@ -57,7 +57,10 @@ func (s *Routes) Open(ctx context.Context) (*Reader, error) {
 	if s.Facts == nil {
 		return nil, huma.Error503ServiceUnavailable("this server has no store of facts; only streaming metrics work here")
 	}
-	exchange, err := s.Catalogue.Exchange(s.Metrics, s.Now())
+	trail := factsTrailOf(ctx)
+	var source facts.Source
+	defer func() { trail.open(source) }()
+	exchange, err := s.Catalogue.Exchange(s.metrics(ctx), s.Now())
 	if err != nil {
 		return nil, s.Problem(err)
 	}
@@ -68,6 +71,7 @@ func (s *Routes) Open(ctx context.Context) (*Reader, error) {
 	}
 	engine := scan.Engine{Exchange: exchange, Cache: &s.results}
 	run := func(ctx context.Context, q facts.Query) (facts.Result, error) {
+		trail.add(q, s.Now().UnixMilli())
 		result, err := engine.Run(ctx, source, q)
 		if p, ok := query.IsParam(err); ok && p.Param == "limit" && q.Limit == 0 { // figures have no sort or limit
 			err = &query.ParamError{Param: "from", Status: p.Status, Detail: "the result has too many groups to " +

@@ -93,18 +93,38 @@ func (s *Routes) listFacts(ctx context.Context, in *route.Freshness) (*factCatal
 		return nil, err
 	}
 	maps.Copy(out.DisputeLimits, s.DisputeLimits)
+	all := s.describe(schema, set)
+	out.Tables, out.Figures = all.tables, all.figures
+	return &factCatalogueOutput{out}, nil
+}
+
+// described has the tables and figures of a schema and a set of metrics. It is never modified.
+type described struct {
+	schema  *facts.Schema
+	set     *metric.Set
+	tables  []FactTable
+	figures []FigureInfo
+}
+
+// describe repeats its last result if it can, because every open page asks for it each second.
+func (s *Routes) describe(schema *facts.Schema, set *metric.Set) *described {
+	if last := s.overview.described.Load(); last != nil && last.schema == schema && last.set == set {
+		return last
+	}
+	out := &described{schema: schema, set: set}
 	for _, t := range facts.Tables {
 		table := FactTable{Name: t.String()}
 		for _, c := range scan.Fields(schema, t) {
 			table.Fields = append(table.Fields, FactField{c.Name, c.Help, string(c.Kind), c.Personal})
 		}
-		out.Tables = append(out.Tables, table)
+		out.tables = append(out.tables, table)
 	}
 	for _, f := range figures.All(set) {
-		out.Figures = append(out.Figures, FigureInfo{Name: f.Name, Description: f.Help, Kind: f.Kind, Unit: f.Unit,
+		out.figures = append(out.figures, FigureInfo{Name: f.Name, Description: f.Help, Kind: f.Kind, Unit: f.Unit,
 			Table: f.Over[0].Table.String(), Fields: f.Fields(schema), Live: set.Lookup(f.Name) != nil,
 			Stock: f.IsStock, Normal: f.Kind != metric.Top && f.LaterField(set, nil) == "",
 			Title: figures.Title(f.Name), Listed: figures.IsListed(set, f.Name), ReplacedBy: figures.ReplacedBy(set, f.Name)})
 	}
-	return &factCatalogueOutput{out}, nil
+	s.overview.described.Store(out)
+	return out
 }

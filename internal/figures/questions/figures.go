@@ -26,7 +26,7 @@ func (s *Routes) queryFigure(ctx context.Context, in *metricInput) (*metricOutpu
 	req := figures.Request{Name: in.Name, Source: cmp.Or(in.Source, figures.Stream), Params: in.params(), Where: where}
 	if in.Normal && s.Ranges != nil {
 		req.Annotate = func(q *query.Query, params url.Values, a *query.Answer) (*query.Answer, error) {
-			return s.Ranges.Annotate(s.Metrics, q, params, a, s.Now())
+			return s.Ranges.Annotate(s.metrics(ctx), q, params, a, s.Now())
 		}
 	}
 	sources, release := s.figureSources(ctx, req)
@@ -68,11 +68,9 @@ func (s *Routes) withExactTops(ctx context.Context, in *metricInput, estimate *q
 func (s *Routes) figureSources(ctx context.Context, req figures.Request) (figures.Sources, func()) {
 	var reader *Reader
 	src := figures.Sources{Catalogue: s.Catalogue, Progress: s.Metrics.Progress(), Now: s.Now(),
-		FirstOrder: sync.OnceValues(s.firstOrders), AwaitsOrders: s.awaitsOrders(), Unchecked: s.unchecked()}
-	src.Stream = func(q *query.Query) (*query.Answer, error) {
-		return s.recent.get(q, s.Catalogue.CurrentShop(), src.Progress,
-			func() (*query.Answer, error) { return query.Run(q, s.Metrics, s.Now()) })
-	}
+		FirstOrder:   sync.OnceValues(func() (*time.Time, error) { return s.firstOrders(s.metrics(ctx)) }),
+		AwaitsOrders: s.awaitsOrders(), Unchecked: s.unchecked()}
+	src.Stream = func(q *query.Query) (*query.Answer, error) { return s.runStream(ctx, q, src.Progress) }
 	src.Facts = sync.OnceValues(func() (_ *figures.Reader, err error) {
 		if reader, err = s.Open(ctx); err != nil {
 			return nil, err

@@ -124,6 +124,8 @@ type metricOutput struct{ Body *query.Answer }
 func (s *Routes) queryMetric(ctx context.Context, in *metricInput) (*metricOutput, error) {
 	// A normal range needs all earlier weeks, which the demo loads after the recent days.
 	in.Normal = in.Normal && !(s.Demo && s.IsLoading(&url.URL{Path: "/v1/metrics/" + in.Name}))
+	ctx, done := s.recordReads(ctx)
+	defer done()
 	out, err := s.answerMetric(ctx, in)
 	if err != nil || len(out.Body.Warnings) == 0 {
 		return out, err
@@ -178,10 +180,9 @@ func (s *Routes) queryStream(ctx context.Context, in *metricInput) (*metricOutpu
 	if err := in.Check(progress, s.Now()); err != nil {
 		return nil, err
 	}
-	answer, err := s.recent.get(q, s.Catalogue.CurrentShop(), progress,
-		func() (*query.Answer, error) { return query.Run(q, s.Metrics, s.Now()) })
+	answer, err := s.runStream(ctx, q, progress)
 	if err == nil && in.Normal && s.Ranges != nil {
-		answer, err = s.Ranges.Annotate(s.Metrics, q, params, answer, s.Now())
+		answer, err = s.Ranges.Annotate(s.metrics(ctx), q, params, answer, s.Now())
 	}
 	if err != nil {
 		return nil, s.Problem(err)
@@ -248,7 +249,7 @@ type metricsOutput struct {
 	}
 }
 
-func (s *Routes) listMetrics(_ context.Context, in *route.Freshness) (*metricsOutput, error) {
+func (s *Routes) listMetrics(ctx context.Context, in *route.Freshness) (*metricsOutput, error) {
 	out := &metricsOutput{}
 	progress := s.Metrics.Progress()
 	for _, name := range s.Catalogue.Names() {
@@ -275,7 +276,7 @@ func (s *Routes) listMetrics(_ context.Context, in *route.Freshness) (*metricsOu
 	}
 	out.Body.Meta = progress.Meta()
 	var err error
-	out.Body.Overview, err = s.Overview(progress)
+	out.Body.Overview, err = s.Overview(ctx, progress)
 	if err != nil {
 		return nil, s.Problem(err)
 	}
@@ -309,12 +310,13 @@ type overviewCache struct {
 	at   time.Time
 	last Overview
 
-	first atomic.Pointer[time.Time] // what firstOrders last found
+	first     atomic.Pointer[time.Time] // what firstOrders last found
+	described atomic.Pointer[described] // what describe last returned
 }
 
 // Overview returns the shop's currencies, its first order, and the range that a dashboard should show first.
-func (s *Routes) Overview(progress query.Progress) (Overview, error) {
-	o := &s.overview
+func (s *Routes) Overview(ctx context.Context, progress query.Progress) (Overview, error) {
+	o, src := &s.overview, s.metrics(ctx)
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if s.Now().Sub(o.at) < time.Second {
@@ -324,7 +326,7 @@ func (s *Routes) Overview(progress query.Progress) (Overview, error) {
 	if s.Catalogue.Get("orders") == nil {
 		return out, nil
 	}
-	counts, err := s.ordersBy("currency", "")
+	counts, err := s.ordersBy(src, "currency", "")
 	if err != nil {
 		return out, err
 	}
@@ -343,10 +345,10 @@ func (s *Routes) Overview(progress query.Progress) (Overview, error) {
 	if len(out.Currencies) > 0 {
 		out.Currency = out.Currencies[0].Currency
 	}
-	if out.Since, err = s.firstOrders(); err != nil {
+	if out.Since, err = s.firstOrders(src); err != nil {
 		return out, err
 	}
-	if err := s.chooseRange(&out, progress); err != nil {
+	if err := s.chooseRange(src, &out, progress); err != nil {
 		return out, err
 	}
 	o.last, o.at = out, s.Now()
@@ -354,7 +356,7 @@ func (s *Routes) Overview(progress query.Progress) (Overview, error) {
 }
 
 // chooseRange takes the shortest usual range with enough orders, else the shortest with the most.
-func (s *Routes) chooseRange(out *Overview, progress query.Progress) error {
+func (s *Routes) chooseRange(src query.Metrics, out *Overview, progress query.Progress) error {
 	var most int64
 	for _, r := range usualRanges {
 		if progress.Watermark == 0 {
@@ -364,7 +366,7 @@ func (s *Routes) chooseRange(out *Overview, progress query.Progress) error {
 		if end := figures.Now(progress); end != progress.Watermark { // pages already count back from the import's end
 			from = end.Time().Add(-r.length).UTC().Truncate(min(r.length, 24*time.Hour)).Format(time.RFC3339)
 		}
-		counts, err := s.ordersBy("", from)
+		counts, err := s.ordersBy(src, "", from)
 		if _, unkept := query.IsParam(err); unkept {
 			continue
 		} else if err != nil {
@@ -382,15 +384,15 @@ func (s *Routes) chooseRange(out *Overview, progress query.Progress) error {
 
 // firstOrders returns the start of the first window with orders, or nil if there are none. Every comparison needs it,
 // so it first looks only up to its last result.
-func (s *Routes) firstOrders() (first *time.Time, err error) {
+func (s *Routes) firstOrders(src query.Metrics) (first *time.Time, err error) {
 	if s.Catalogue.Get("orders") == nil {
 		return nil, nil
 	}
 	if last := s.overview.first.Load(); last != nil {
-		first, err = s.firstOrdersIn(url.Values{"to": {last.Add(time.Minute).Format(time.RFC3339)}})
+		first, err = s.firstOrdersIn(src, url.Values{"to": {last.Add(time.Minute).Format(time.RFC3339)}})
 	}
 	if first == nil && err == nil {
-		first, err = s.firstOrdersIn(url.Values{})
+		first, err = s.firstOrdersIn(src, url.Values{})
 	}
 	s.overview.first.Store(first)
 	return first, err
@@ -398,14 +400,14 @@ func (s *Routes) firstOrders() (first *time.Time, err error) {
 
 // firstOrdersIn finds the first of the longest windows with orders in a range, and then the first of the shorter ones
 // in it, as far as those are kept.
-func (s *Routes) firstOrdersIn(params url.Values) (*time.Time, error) {
+func (s *Routes) firstOrdersIn(src query.Metrics, params url.Values) (*time.Time, error) {
 	var first *time.Time
 	for _, w := range slices.Backward(s.Catalogue.Get("orders").Windows) {
 		if w.Kind != window.Tumbling {
 			continue
 		}
 		params.Set("window", w.Name)
-		answer, err := s.orders(params)
+		answer, err := s.orders(src, params)
 		if _, unkept := query.IsParam(err); unkept {
 			break
 		} else if err != nil {
@@ -422,7 +424,7 @@ func (s *Routes) firstOrdersIn(params url.Values) (*time.Time, error) {
 	return first, nil
 }
 
-func (s *Routes) ordersBy(label, from string) (map[string]int64, error) {
+func (s *Routes) ordersBy(src query.Metrics, label, from string) (map[string]int64, error) {
 	params := url.Values{"window": {query.WindowAll}}
 	if label != "" {
 		if !slices.Contains(s.Catalogue.Get("orders").Labels, label) {
@@ -433,7 +435,7 @@ func (s *Routes) ordersBy(label, from string) (map[string]int64, error) {
 	if from != "" {
 		params.Set("from", from)
 	}
-	answer, err := s.orders(params)
+	answer, err := s.orders(src, params)
 	if err != nil {
 		return nil, err
 	}
@@ -447,12 +449,12 @@ func (s *Routes) ordersBy(label, from string) (map[string]int64, error) {
 }
 
 // orders asks for the metric of that name.
-func (s *Routes) orders(params url.Values) (*query.Answer, error) {
+func (s *Routes) orders(src query.Metrics, params url.Values) (*query.Answer, error) {
 	q, err := s.Catalogue.Parse("orders", params)
 	if err != nil {
 		return nil, err
 	}
-	return query.Run(q, s.Metrics, s.Now())
+	return query.Run(q, src, s.Now())
 }
 
 // Shop is the response body of GET /v1/shop.
@@ -472,9 +474,9 @@ func (s *Routes) registerShop(r route.Router) {
 		Summary: "Get the shop's time zone and base currency", Errors: []int{503}}, s.getShop)
 }
 
-func (s *Routes) getShop(context.Context, *struct{}) (*shopOutput, error) {
+func (s *Routes) getShop(ctx context.Context, _ *struct{}) (*shopOutput, error) {
 	isLoading := s.IsLoading(&url.URL{Path: "/v1/shop"})
-	exchange, err := s.Catalogue.Exchange(s.Metrics, s.Now())
+	exchange, err := s.Catalogue.Exchange(s.metrics(ctx), s.Now())
 	if err != nil {
 		return nil, s.Problem(err)
 	}

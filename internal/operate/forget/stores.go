@@ -41,6 +41,7 @@ var stores = []store{
 		views/queue.Service views/queue.trusted views/query.Catalogue views/prom.server views/webhook.mirror
 		views/queue.packed
 		views/live.alertFeed views/live.metricFeed views/live.orderFeed views/live.responses views/learning.results
+		views/query.Kept views/query.Trail internal/figures/questions.factsTrail
 		views.Facts internal/figures/facts/store views/verdict/push.alerted views/verdict/push.Recorder
 		internal/fraud/linkkeys internal/files/register views/verdict/push.Probe views.linkWatch
 		views.largeCases`},

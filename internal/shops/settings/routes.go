@@ -222,7 +222,8 @@ func (s *Routes) settings(r *http.Request) (*settingsOutput, error) {
 		out.ReadOnly = NotLocal
 	}
 	progress := s.Metrics.Progress()
-	overview, _ := s.Questions.Overview(progress) // while the table can't be read, these steps aren't done yet
+	// While the table can't be read, these steps aren't done yet.
+	overview, _ := s.Questions.Overview(r.Context(), progress)
 	setup := &out.Setup
 	setup.Hidden, setup.Shop = setup.Hidden || s.Demo, out.TimeZone != ""
 	setup.History = progress.Imports.GetImportedToMs() != 0 ||

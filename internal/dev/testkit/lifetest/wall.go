@@ -26,6 +26,10 @@ var wallQuestions = []string{
 	"/v1/metrics/orders?window=1d&from=now-30d/1d",
 	"/v1/facts/orders?by=customer&value=count&value=sum(total)&sort=customer",
 	"/v1/orders?limit=10",
+	"/v1/orders?source=facts&sort=created_at&limit=2",
+	// Most changes leave the past as it is, so these are often not asked again.
+	"/v1/metrics/total_sales?source=facts&window=all&from=now-30d/1d&to=now/1d&convert=true",
+	"/v1/metrics/revenue?window=1d&from=now-30d/1d&to=now/1d&by=country&top=1&convert=true",
 }
 
 // wallTopics are the other kinds of subscription. Each is compared with one that is opened afresh.

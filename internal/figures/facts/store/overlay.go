@@ -169,8 +169,8 @@ func (r *overlayReader) read(column int, v *facts.Vector) error {
 	return nil
 }
 
-// skipColumns moves cursors over n columns. Finding a cell has to wait for the one before it, so the cursors take turns,
-// which lets the CPU move several at once.
+// skipColumns moves cursors over n columns. Finding a cell has to wait for the one before it, so the cursors take
+// turns, which lets the CPU move several at once.
 func skipColumns(cursors []cursor, n int) {
 	for some := range slices.Chunk(cursors, 16) {
 		for range n {
