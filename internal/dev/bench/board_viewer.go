@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net/http"
 	"net/url"
 	"slices"
 	"sync"
@@ -104,12 +105,15 @@ func (v *viewer) apply(data []byte, now time.Time) error {
 		ID       string
 		Page     int
 		More     bool
-		Response struct{ Error any }
+		Response struct{ Error *struct{ Status int } }
 	}
 	err := json.Unmarshal(data, &f)
 	var i int
 	found, _ := fmt.Sscanf(f.ID, "p%d", &i)
 	switch isRefused := f.Type == "error" || f.Response.Error != nil; {
+	case found == 1 && f.Response.Error != nil && f.Response.Error.Status == http.StatusServiceUnavailable &&
+		!v.panels[i].isLoaded:
+		return nil // such as cases, which are joined only once somebody asks for them
 	case isRefused && found == 1 && v.refused != nil:
 		v.panels[i].isLoaded, v.panels[i].counts = true, 0
 		v.refused(v.panels[i].title)
