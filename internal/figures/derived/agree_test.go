@@ -205,8 +205,7 @@ func (w *world) services(ctx context.Context, tables *derived.Tables) (ask func(
 // comparer returns a function that lets time pass, and then compares the answers from facts with scanned ones. The
 // services go on running through short pauses, so that they use what they remember.
 func (w *world) comparer() func(step string, after time.Duration) {
-	withoutFacts := *w.Derived
-	withoutFacts.Facts = nil
+	withoutFacts := derived.Tables{Orders: w.Derived.Orders, Alerts: w.Derived.Alerts, Budget: w.Derived.Budget}
 	var queried, scanned func() []string
 	stop := func() {}
 	w.t.Cleanup(w.running.Wait)

@@ -35,7 +35,7 @@ func TestClickHouseAgreesWithScanning(t *testing.T) {
 	w := newWorld(t, 1)
 	w.now = func() time.Time { return time.Date(2025, 6, 1, 12, 0, 0, 0, time.UTC) }
 	t.Cleanup(w.running.Wait)
-	remote := *w.Derived
+	remote := derived.Tables{Orders: w.Derived.Orders, Alerts: w.Derived.Alerts, Budget: w.Derived.Budget}
 	remote.Facts = func(ctx context.Context) (facts.Source, func(), error) {
 		src, err := (&source.Facts{DB: db}).Open(ctx, facts.Extent{})
 		return src, func() {}, err
