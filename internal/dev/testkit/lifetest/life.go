@@ -61,6 +61,8 @@ type life struct {
 	keys  *keys // nil unless weir reads the providers with keys
 	pager *pager
 	wall  *livetest.Client // nil unless a wall screen is open
+
+	moreQuestions []string // that the wall follows
 }
 
 type period struct{ from, to time.Time }

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"os"
 	"reflect"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -26,8 +27,12 @@ var wallQuestions = []string{
 	"/v1/metrics/orders?window=1d&from=now-30d/1d",
 	"/v1/facts/orders?by=customer&value=count&value=sum(total)&sort=customer",
 	"/v1/orders?limit=10",
+}
+
+// pastQuestions are followed too while steps are random. Most changes leave their answers as they are, so the server
+// often reuses what it has read.
+var pastQuestions = []string{
 	"/v1/orders?source=facts&sort=created_at&limit=2",
-	// Most changes leave the past as it is, so these are often not asked again.
 	"/v1/metrics/total_sales?source=facts&window=all&from=now-30d/1d&to=now/1d&convert=true",
 	"/v1/metrics/revenue?window=1d&from=now-30d/1d&to=now/1d&by=country&top=1&convert=true",
 }
@@ -48,7 +53,7 @@ const committedWithin = 3 * time.Second
 func (l *life) openWall(string) {
 	l.wall = &livetest.Client{Server: "http://" + l.weir.address, Token: secret, Dial: l.weir.network.DialContext}
 	must(l.T, l.wall.Connect())
-	for _, request := range wallQuestions {
+	for _, request := range slices.Concat(wallQuestions, l.moreQuestions) {
 		must(l.T, l.wall.Follow(request))
 	}
 }
@@ -120,7 +125,7 @@ func (l *life) awaitNone(find func() string) {
 }
 
 func (l *life) wallDifference() string {
-	for _, request := range wallQuestions {
+	for _, request := range slices.Concat(wallQuestions, l.moreQuestions) {
 		got := l.wall.State(request)
 		var want any
 		l.weir.get(request, &want)
@@ -158,7 +163,7 @@ func PlayAtRandom(t *testing.T, seed uint64, rounds int, command Command) {
 	}
 	defer statefile.InterceptSyncs(func(*os.File) error { return nil })() // they take real time
 	tier.Bubble(t, func(t *testing.T) {
-		l := &life{T: t, setup: OwnEvents, weir: newWeir(t, command, OwnEvents)}
+		l := &life{T: t, setup: OwnEvents, weir: newWeir(t, command, OwnEvents), moreQuestions: pastQuestions}
 		defer time.Sleep(time.Hour) // synctest then fails if a goroutine is left
 		defer l.weir.stop()
 		l.begin("2026-10-24 23:57 in Europe/Berlin")
