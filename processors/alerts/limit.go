@@ -122,7 +122,7 @@ func foldedHits(a *table.Alert) int64 { return max(a.Hits-int64(len(a.HitsKept))
 // oldestWhole is the index of the hit since which all are kept, in an alert that was trimmed.
 func oldestWhole(a *table.Alert) int {
 	i := 1
-	if len(a.HitsKept) > 2 && bestHit(a.HitsKept) == a.HitsKept[1] {
+	if len(a.HitsKept) > 2 && a.HitsKept[1].Score > a.HitsKept[0].Score && bestHit(a.HitsKept) == a.HitsKept[1] {
 		i = 2
 	}
 	return min(i, len(a.HitsKept)-1)

@@ -106,7 +106,7 @@ func (g *group) clearFalsePositives() {
 func (j *Joiner) addOrders(c *Case, g *group, visits []visit) {
 	none := Money{Currency: j.options.Exchange.Base}
 	c.AtRisk, c.Stoppable, c.Held, c.Shipped = none, none, none, none
-	indexes := map[string]int{}
+	indexes := make(map[string]int, len(visits))
 	member := func(person string) *Member {
 		i, known := indexes[person]
 		if !known {
@@ -212,7 +212,7 @@ type thing struct {
 // addLinks lists what a case's members share, which links were ignored, and what a block would list. It returns
 // the number of bystanders.
 func (j *Joiner) addLinks(c *Case, g *group, visits []visit) (bystanders int) {
-	things := map[string]*thing{}
+	things := make(map[string]*thing, 2*len(visits))
 	thingOf := func(entity string) *thing {
 		if things[entity] == nil {
 			things[entity] = &thing{Link: Link{Entity: entity}}

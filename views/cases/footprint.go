@@ -24,6 +24,7 @@ type input struct {
 	*Alert
 	evidence
 	footprint *footprint // only while its region is built
+	traced    *reads     // what the footprint has read, if regroup has left it
 	region    *region
 	removed   bool
 }
@@ -175,7 +176,8 @@ func (j *Joiner) trace(in *input) *footprint {
 
 // joinKeys returns a key for everything that the alert may have in common with another. Keys may repeat.
 func (f *footprint) joinKeys() []ref {
-	keys := []ref{itsRegion.of(f.alert.Entity)}
+	const usual = 4
+	keys := append(make([]ref, 0, 1+usual*len(f.visits)), itsRegion.of(f.alert.Entity))
 	for _, v := range f.visits {
 		if keys = append(keys, itsRegion.of(v.entity)); v.firm {
 			keys = append(keys, itsRegion.of(v.person))
@@ -226,6 +228,7 @@ func (j *Joiner) visitsOf(in *input) (visits []visit) {
 			}
 		}
 	}
+	visits = slices.Grow(visits, len(others))
 	for _, o := range others {
 		person := j.personOf(o)
 		s := j.standingOf(person)

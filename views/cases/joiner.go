@@ -278,7 +278,7 @@ func (j *Joiner) homeless() []*input {
 }
 
 // regroup builds new regions for the alerts that need one. Any region that they reach is absorbed and becomes outdated.
-// It doesn't keep the footprints, which in a first build would hold the orders of all cases at once.
+// If it trims, it doesn't keep the footprints, which in a first build would hold the orders of all cases at once.
 func (j *Joiner) regroup(trims bool) (regions []*region) {
 	var groups []*group
 	owners, reached := map[links.Key]*group{}, map[*region]*group{}
@@ -286,10 +286,17 @@ func (j *Joiner) regroup(trims bool) (regions []*region) {
 		in := alerts[i]
 		g := &group{alerts: []*input{in}}
 		groups = append(groups, g)
-		if j.current = (&reads{}); i%readAheadAlerts == 0 { // casesOf records the reads
+		if j.current = (&reads{}); i%readAheadAlerts == 0 {
 			j.readAhead(alerts[i:])
 		}
-		for _, shared := range j.trace(in).joinKeys() {
+		j.current = &reads{}
+		f := j.trace(in)
+		keys := f.joinKeys()
+		if !trims {
+			j.read(keys...)
+			in.footprint, in.traced = f, j.current
+		}
+		for _, shared := range keys {
 			key := shared.key
 			if owner := owners[key]; owner != nil {
 				merge(owner, g)
@@ -325,9 +332,19 @@ func (j *Joiner) regroup(trims bool) (regions []*region) {
 
 // casesOf builds the cases of a new region, and starts to watch what they depend on.
 func (j *Joiner) casesOf(r *region) (all []*Case) {
-	read := j.track(func() {
+	traced := 0
+	for _, in := range r.alerts {
+		if in.traced != nil {
+			traced += len(in.traced.keys)
+		}
+	}
+	read := j.trackAfter(&reads{keys: make([]ref, 0, traced+traced/2)}, func() {
 		for _, in := range r.alerts {
-			in.region, in.footprint = r, j.trace(in)
+			if in.region = r; in.traced != nil {
+				j.read(in.traced.keys...)
+				continue
+			}
+			in.footprint = j.trace(in)
 			j.read(in.footprint.joinKeys()...)
 		}
 		for _, g := range j.join(r.alerts) {
@@ -336,7 +353,7 @@ func (j *Joiner) casesOf(r *region) (all []*Case) {
 		}
 	})
 	for _, in := range r.alerts {
-		in.footprint = nil
+		in.footprint, in.traced = nil, nil
 	}
 	for _, k := range read.keys {
 		if ids, ok := j.lists[k.key]; ok {

@@ -41,11 +41,20 @@ type reads struct {
 }
 
 // read records that the current computation depends on some keys.
-func (j *Joiner) read(keys ...ref) { j.current.keys = append(j.current.keys, keys...) }
+func (j *Joiner) read(keys ...ref) {
+	r := j.current
+	if len(r.keys)+len(keys) > cap(r.keys) { // append would copy a ring's keys five times over
+		r.keys = slices.Grow(r.keys, len(r.keys)+len(keys))
+	}
+	r.keys = append(r.keys, keys...)
+}
 
 // track calls compute, and returns what it has read, each key once.
-func (j *Joiner) track(compute func()) *reads {
-	outer, r := j.current, &reads{}
+func (j *Joiner) track(compute func()) *reads { return j.trackAfter(&reads{}, compute) }
+
+// trackAfter is like track, but adds to what has been read so far.
+func (j *Joiner) trackAfter(r *reads, compute func()) *reads {
+	outer := j.current
 	j.current = r
 	compute()
 	j.current = outer

@@ -2,6 +2,7 @@ package verdict
 
 import (
 	"slices"
+	"sort"
 	"time"
 
 	"weir/processors/alerts"
@@ -36,7 +37,7 @@ func (r *reader) matches(o *order) (reasons []reason) {
 // hits returns the reasons for an alert's hits on an order. A large alert keeps only its newest hits. If the order's
 // may have been among the others, it counts as the alert's best one, but can't block.
 func (r *reader) hits(o *order, a *table.Alert) (reasons []reason) {
-	for _, h := range a.HitsKept {
+	for _, h := range o.possibleHits(a) {
 		if !o.has(h) {
 			continue
 		}
@@ -51,6 +52,20 @@ func (r *reader) hits(o *order, a *table.Alert) (reasons []reason) {
 		}
 	}
 	return reasons
+}
+
+// possibleHits returns the hits of an alert that may be on the order. Of a large alert, it leaves out those from before
+// the order's first event, because in an attack, that is nearly all of them.
+func (o *order) possibleHits(a *table.Alert) []*table.HitRef {
+	const manyHits = 64
+	if len(a.HitsKept) < manyHits {
+		return a.HitsKept
+	}
+	firstMs := o.row.Entries[0].AtMs
+	for _, e := range slices.Concat(o.row.Entries, o.row.Labels) {
+		firstMs = min(firstMs, e.AtMs)
+	}
+	return a.HitsKept[sort.Search(len(a.HitsKept), func(i int) bool { return a.HitsKept[i].AtMs >= firstMs }):]
 }
 
 // trimmedFrom returns an event of the order whose hit an alert may have trimmed, or nil.
