@@ -71,6 +71,13 @@ func TestCasesOutliveAKilledServer(t *testing.T) {
 	})
 	up.stop()
 
+	up = startUp(t, settings, "--data", folder, "--partitions", "2") // now the closed case is surely only on disk
+	if archived := cases(); archived != restored {
+		t.Errorf("after a further restart, the cases are %s, but they were %s", archived, restored)
+	}
+	up.awaitAnswer("", "/v1/cases/"+id, `"status":"closed"`)
+	up.stop()
+
 	if err := os.RemoveAll(stored); err != nil {
 		t.Fatal(err)
 	}

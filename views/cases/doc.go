@@ -11,6 +11,7 @@
 //	shelf.go      drops the alerts of decided cases from memory, and reads them again when they are needed
 //	large.go      lets large regions wait, so that an attack doesn't rebuild its case for every order
 //	saved.go      turns what the joiner knows into records, and restores it from them
+//	evicted.go    leaves decided regions to their records, and recalls them when they are touched
 //	order.go      what is kept of an order
 //	sharing.go    tells people from shared ids, and personal things from hubs
 //	footprint.go  finds the orders of an alert, and what it may be joined by

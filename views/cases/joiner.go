@@ -29,6 +29,8 @@ type Options struct {
 	Alerts func(entity string) (*table.Case, error)
 	// Saves makes the joiner remember what Save has yet to write. Restore also needs Alerts.
 	Saves bool
+	// Archive, if set, lets Evict and Restore leave decided regions to their records. It needs Saves.
+	Archive Archive
 }
 
 // Joiner keeps cases up to date. It isn't safe for concurrent use.
@@ -63,6 +65,7 @@ type Joiner struct {
 
 	postponed
 	journal
+	evicted
 }
 
 // region is a set of alerts that have nothing in common with other alerts. It has one or more cases.
@@ -108,6 +111,12 @@ func (j *Joiner) SetAlerts(entity string, row *table.Case) {
 		}
 		j.invalidate(itsAlerts.of(entity).key)
 	}
+	if was, ok := j.evictedRows[links.KeyOf(entity)]; ok {
+		if was.sum == checksum(after) {
+			return
+		}
+		j.recall(was.record)
+	}
 	if shelved, ok := j.shelved[entity]; ok {
 		if shelved.sum != checksum(after) {
 			shelved.region.expire(j)
@@ -139,7 +148,7 @@ func (j *Joiner) SetAlerts(entity string, row *table.Case) {
 	}
 }
 
-// Entities returns the entities that have alerts in cases, in no particular order.
+// Entities returns the entities that have alerts in cases, in no particular order. It leaves out evicted regions.
 func (j *Joiner) Entities() []string {
 	all := slices.AppendSeq(slices.Collect(maps.Keys(j.alerts)), maps.Keys(j.shelved))
 	for entity := range j.suspicions { // Restore may know one without the alerts behind it
@@ -168,6 +177,7 @@ func (j *Joiner) Reset(options Options) {
 
 // TouchOrders reports that any order may have changed. Entities that gain or lose one must still be touched.
 func (j *Joiner) TouchOrders() {
+	j.recallAll()
 	j.stopWaiting()
 	defer j.allowWaiting()
 	for _, m := range j.lasting {
@@ -219,7 +229,7 @@ func (j *Joiner) rebuild() (changed []*Case, removed []string, err error) {
 	}
 	j.trim()
 	j.brief, j.expired, j.added, j.lists = nil, nil, nil, map[links.Key][]string{}
-	if err, j.err = j.err, nil; err != nil {
+	if err, j.err = cmp.Or(j.lost, j.err), nil; err != nil {
 		for _, r := range regions {
 			r.caseIDs = nil // the caller never saw them
 		}
@@ -303,7 +313,7 @@ func (j *Joiner) regroup(trims bool) (regions []*region) {
 				continue
 			}
 			owners[key] = g
-			for found := range j.watches.of(key) {
+			for found := range j.watchersOf(key) {
 				if r, ok := found.(*region); ok && r.shelved != nil {
 					r.expire(j)
 					alerts = append(alerts, j.unshelve(r)...)

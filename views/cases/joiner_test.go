@@ -30,12 +30,13 @@ type follower struct {
 
 	records map[uint64][]byte // what the joiner has saved
 	since   []string          // the orders that have changed since, and their new entities
+	evicted map[uint64]bool   // the records whose cases the joiner has dropped
 }
 
 func newFollower() *follower {
 	s := newTables()
 	return &follower{tables: s, joiner: NewJoiner(s, s.options()), cases: map[string]*Case{},
-		records: map[uint64][]byte{}}
+		records: map[uint64][]byte{}, evicted: map[uint64]bool{}}
 }
 
 // options returns the options of a joiner that can shelve and save.

@@ -65,7 +65,7 @@ func (j *Joiner) trackAfter(r *reads, compute func()) *reads {
 
 // invalidate expires the results that depend on a key.
 func (j *Joiner) invalidate(key links.Key) {
-	for r := range j.watches.of(key) {
+	for r := range j.watchersOf(key) {
 		r.expire(j)
 		if r, ok := r.(*region); ok && r.isWaiting() {
 			r.touched[key] = true
@@ -135,7 +135,7 @@ func (m *memo) refresh(j *Joiner) {
 func (m *memo) settle(j *Joiner) {
 	switch {
 	case j.lasting[m.key] != m || m.watch.isActive(): // a reader has refreshed it
-	case j.watches.has(m.key):
+	case j.watches.has(m.key) || j.evictedKeys.MayHave(uint64(m.key)):
 		m.refresh(j)
 	default:
 		delete(j.lasting, m.key)

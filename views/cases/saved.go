@@ -126,16 +126,17 @@ func savedValueOf(value any) savedValue {
 }
 
 // Restore gives a new joiner a record that the same program saved with the same options, and returns the record's
-// cases. It reads no order, but passes each order and entity that the record has read to the callback.
+// cases, unless it evicts them. It reads no order, but passes each order and entity that the record has read to the
+// callback.
 //
 // After the last record, touch every order that has changed since the last Save, with its present entities. Then pass
-// all rows of the alerts table to SetAlerts, and nil for the other Entities. The next update corrects the cases. The
+// all rows of the alerts table to SetAlerts, and call RemoveOthers. The next update corrects the cases. The
 // entities that an order has lost needn't be touched, because whatever counted on that order has read it.
 func (j *Joiner) Restore(id uint64, data []byte, hasRead func(entity string)) []*Case {
 	rec := packing.Unpack[record](string(data), nil)
-	reads, hasOrder := make([]ref, len(rec.Reads)), false
-	for i, read := range rec.Reads {
-		if reads[i] = aspect(read.Aspect).of(read.Entity); aspect(read.Aspect) == itself {
+	hasOrder := false
+	for _, read := range rec.Reads {
+		if aspect(read.Aspect) == itself {
 			hasRead(read.Entity)
 			hasOrder = hasOrder || kindOf(read.Entity) == kindOrder
 		}
@@ -146,22 +147,46 @@ func (j *Joiner) Restore(id uint64, data []byte, hasRead func(entity string)) []
 	j.lastRecord = max(j.lastRecord, id)
 	if rec.Fact.Entity != "" {
 		m := j.restoreMemo(aspect(rec.Fact.Aspect), rec.Fact.Entity, &rec.Value)
-		j.lasting[m.key], m.watch = m, j.watches.add(m, reads)
+		j.lasting[m.key], m.watch = m, j.watches.add(m, rec.refs())
 		if m.watch.record = id; !hasOrder { // it has only counted orders, so it wouldn't notice the loss of some
 			m.expire(j)
 		}
 		return nil
 	}
+	r := rec.region()
+	if j.mayEvict(r) && !slices.ContainsFunc(rec.Cases[0].Alerts, (*Alert).isUndecided) {
+		j.evict(id, &rec)
+		return nil
+	}
+	j.shelveSaved(r, id, &rec)
+	return rec.Cases
+}
+
+func (rec *record) refs() []ref {
+	refs := make([]ref, len(rec.Reads))
+	for i, read := range rec.Reads {
+		refs[i] = aspect(read.Aspect).of(read.Entity)
+	}
+	return refs
+}
+
+// region returns a record's region, without its entities and watch.
+func (rec *record) region() *region {
 	r, alerts := new(region), 0
 	for _, c := range rec.Cases {
 		r.caseIDs, r.size, alerts = append(r.caseIDs, c.ID), r.size+len(c.Orders), alerts+len(c.Alerts)
 	}
+	r.size = max(r.size, alerts)
+	return r
+}
+
+// shelveSaved makes a record's region a shelved one.
+func (j *Joiner) shelveSaved(r *region, id uint64, rec *record) {
 	for entity, sum := range rec.Rows {
 		j.shelved[entity], r.shelved = shelvedRow{r, uint64(sum)}, append(r.shelved, entity)
 	}
-	r.size, r.watch = max(r.size, alerts), j.watches.add(r, reads)
+	r.watch = j.watches.add(r, rec.refs())
 	r.watch.record = id
-	return rec.Cases
 }
 
 func (j *Joiner) restoreMemo(a aspect, entity string, v *savedValue) *memo {

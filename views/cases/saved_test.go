@@ -16,17 +16,26 @@ func (f *follower) save(t *testing.T) {
 		if isStored := f.records[id] != nil; isStored != (data == nil) {
 			t.Fatalf("record %d was written or deleted twice", id)
 		}
+		if f.evicted[id] {
+			t.Fatalf("the evicted record %d was deleted", id)
+		}
 		if f.records[id] = data; data == nil {
 			delete(f.records, id)
 		}
 	})
 }
 
+func (f *follower) Read(id uint64) ([]byte, error) { return f.records[id], nil }
+
+func (f *follower) Evicted(id uint64, c *Case) { f.evicted[id], f.cases[c.ID] = true, c }
+
+func (f *follower) Recalled(id uint64, _ *Case) { delete(f.evicted, id) }
+
 // restart replaces the joiner with one that knows only the last save, as after a crash.
 func (f *follower) restart() {
-	old, j := f.joiner, NewJoiner(f.tables, f.options())
+	old, j := f.joiner, NewJoiner(f.tables, f.joiner.options)
 	j.manyOrders, j.recentBytes, j.largeSize = old.manyOrders, old.recentBytes, old.largeSize
-	f.joiner, f.cases = j, map[string]*Case{}
+	f.joiner, f.cases, f.evicted = j, map[string]*Case{}, map[uint64]bool{}
 	for id, data := range f.records {
 		for _, c := range j.Restore(id, data, func(string) {}) {
 			f.cases[c.ID] = c
@@ -35,20 +44,24 @@ func (f *follower) restart() {
 	for _, entity := range f.since {
 		j.Touch(entity)
 	}
-	for _, entity := range j.Entities() {
-		j.SetAlerts(entity, f.alerts[entity])
-	}
+	seen := map[string]bool{}
 	for entity, row := range f.alerts {
-		j.SetAlerts(entity, row)
+		if seen[entity] = len(row.Alerts) > 0; seen[entity] {
+			j.SetAlerts(entity, row)
+		}
 	}
+	j.RemoveOthers(seen)
 }
 
 func TestWaitingAndRestartsChangeNoCase(t *testing.T) {
-	failure, parked, restored := errors.New("table is restoring"), 0, 0
-	for seed := range uint64(8) {
+	failure, parked, restored, evicted := errors.New("table is restoring"), 0, 0, 0
+	for seed := range uint64(12) {
 		r, f := rand.New(rand.NewPCG(seed, 2)), newFollower()
 		j := f.joiner
 		j.manyOrders, j.recentBytes, j.largeSize = 1+r.IntN(4), r.IntN(10*orderBytes), 2+r.IntN(8)
+		if seed >= 8 {
+			j.options.Archive = f
+		}
 		for step := range 150 {
 			for range 1 + r.IntN(3) {
 				f.changeAtRandom(r, 5+30*int(seed))
@@ -79,13 +92,17 @@ func TestWaitingAndRestartsChangeNoCase(t *testing.T) {
 				checkNoAlertIsInTwoCases(t, f.sorted())
 			} else if got, want := f.sorted(), f.build(t); !reflect.DeepEqual(got, want) {
 				t.Fatalf("seed %d, step %d:\n got %s\nwant %s", seed, step, dump(got), dump(want))
+			} else if j.options.Archive != nil {
+				f.decide(t, got, r)
+				f.save(t)
+				evicted += f.joiner.Evict()
 			} else if seed%2 == 0 {
 				f.decide(t, got, r)
 			}
 		}
 	}
-	if parked == 0 || restored == 0 {
-		t.Errorf("%d entities were parked, and %d cases restored", parked, restored)
+	if parked == 0 || restored == 0 || evicted == 0 {
+		t.Errorf("%d entities were parked, %d cases restored and %d evicted", parked, restored, evicted)
 	}
 }
 

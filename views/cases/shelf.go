@@ -20,9 +20,7 @@ type shelvedRow struct {
 // its keys, and reads its alerts from Options.Alerts when one is touched, so the cases stay the same. Call Shelve right
 // after a successful Update.
 func (j *Joiner) Shelve(entities []string) {
-	isUndecided := func(in *input) bool {
-		return in.Status != alert.Confirmed && in.Status != alert.FalsePositive && in.Status != alert.Closed
-	}
+	isUndecided := func(in *input) bool { return in.isUndecided() }
 	before := len(j.alerts)
 	for _, entity := range entities {
 		if len(j.alerts[entity]) == 0 || slices.ContainsFunc(j.alerts[entity][0].region.alerts, isUndecided) {
@@ -35,11 +33,17 @@ func (j *Joiner) Shelve(entities []string) {
 				delete(j.alerts, in.Entity)
 			}
 		}
-		r.alerts, r.lists = nil, nil
+		if r.alerts, r.lists = nil, nil; j.mayEvict(r) {
+			j.evictable = append(j.evictable, r)
+		}
 	}
 	if len(j.alerts) < before/2 { // a map never shrinks
 		j.alerts = maps.Collect(maps.All(j.alerts))
 	}
+}
+
+func (a *Alert) isUndecided() bool {
+	return a.Status != alert.Confirmed && a.Status != alert.FalsePositive && a.Status != alert.Closed
 }
 
 // unshelve reads and returns the shelved alerts of an expired region. After an error, the next update reads the rest.

@@ -48,6 +48,13 @@ func (x *watches) add(r result, keys []ref) *watch {
 	return w
 }
 
+// shrink frees the memory of ended watches.
+func (x *watches) shrink() {
+	for i, shard := range x {
+		x[i] = append([]watchedKey(nil), slices.DeleteFunc(shard, func(k watchedKey) bool { return !k.isActive() })...)
+	}
+}
+
 // of returns the valid results that depend on a key.
 func (x *watches) of(key links.Key) iter.Seq[result] {
 	return func(yield func(result) bool) {

@@ -1,6 +1,7 @@
 package queue
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -20,18 +21,19 @@ const announcedReasons = 5
 
 // Snapshots returns a function that lists all cases for webhooks. The function isn't safe for concurrent use.
 func (s *Service) Snapshots() func(context.Context) (*caseevents.Snapshot, error) {
-	var last *caseevents.Snapshot
-	var version uint64
+	var last *snapshot
 	return func(ctx context.Context) (*caseevents.Snapshot, error) {
 		var all []*Entry
-		var caseOf map[string]string // by alert id
+		var pinned *archive // nil if nothing has changed
+		unpin := func() {}
+		defer func() { unpin() }()
 		state, err := s.peek(ctx, func(x *index) {
-			if last != nil && s.state.Version == version {
+			if last != nil && s.state.Version == last.version {
 				return
 			}
-			all, caseOf = slices.Clone(x.entries), make(map[string]string, len(x.byAlert))
-			for id, e := range x.byAlert {
-				caseOf[id] = e.key.id
+			pinned, unpin = x.archive, x.archive.pin()
+			for e := range x.all(nil) {
+				all = append(all, e.detached())
 			}
 		})
 		if err != nil {
@@ -43,21 +45,47 @@ func (s *Service) Snapshots() func(context.Context) (*caseevents.Snapshot, error
 		if state.Meta().Partial || p.LagRecords > 0 && delay > maxCopyDelay {
 			return nil, notReady("the tables are being read")
 		}
-		if caseOf != nil {
-			last, version = snapshotOf(all, caseOf, last, version), state.Version
+		if pinned != nil {
+			if last = snapshotOf(all, last, state.Version); pinned.err() != nil {
+				last = nil
+				return nil, pinned.err()
+			}
 		}
-		return last, nil
+		return &last.Snapshot, nil
+	}
+}
+
+// snapshot is a caseevents.Snapshot with what the next one needs.
+type snapshot struct {
+	caseevents.Snapshot
+	version uint64     // see State
+	alerts  []alertIDs // for each of Cases
+}
+
+type alertIDs struct{ current, former []string }
+
+// resolver returns the function for Snapshot.Resolve.
+func (s *snapshot) resolver() func(id string) string {
+	caseOf := make(map[string]string, len(s.alerts)) // by alert id
+	for i, ids := range s.alerts {
+		for _, id := range ids.former {
+			caseOf[id] = cmp.Or(caseOf[id], s.Cases[i].ID) // a current id wins
+		}
+		for _, id := range ids.current {
+			caseOf[id] = s.Cases[i].ID
+		}
+	}
+	return func(id string) string {
+		alertID, _ := cases.AlertOf(id)
+		return caseOf[alertID]
 	}
 }
 
 // snapshotOf returns the snapshot of all cases, sorted by id. To avoid unpacking them all, it copies those that haven't
-// changed from the last snapshot, which may be nil. version is that snapshot's State.Version.
-func snapshotOf(all []*Entry, caseOf map[string]string, last *caseevents.Snapshot, version uint64) (
-	s *caseevents.Snapshot) {
-	s = &caseevents.Snapshot{Cases: make([]caseevents.Case, len(all)), Resolve: func(id string) string {
-		alertID, _ := cases.AlertOf(id)
-		return caseOf[alertID]
-	}, Erased: map[string]string{}}
+// changed from the last snapshot, which may be nil.
+func snapshotOf(all []*Entry, last *snapshot, version uint64) *snapshot {
+	s := &snapshot{caseevents.Snapshot{Cases: make([]caseevents.Case, len(all)), Erased: map[string]string{}}, version,
+		make([]alertIDs, len(all))}
 	slices.SortFunc(all, compareIDs)
 	hasErased := map[string]bool{}
 	if last != nil {
@@ -66,15 +94,18 @@ func snapshotOf(all []*Entry, caseOf map[string]string, last *caseevents.Snapsho
 		}
 	}
 	for i, e := range all {
-		if last != nil && e.packed != nil && e.packed.since <= version && !hasErased[e.key.id] {
+		if last != nil && e.isUnchangedSince(last.version) && !hasErased[e.key.id] {
 			at, _ := slices.BinarySearchFunc(last.Cases, e.key.id,
 				func(c caseevents.Case, id string) int { return strings.Compare(c.ID, id) })
-			s.Cases[i] = last.Cases[at]
+			s.Cases[i], s.alerts[i] = last.Cases[at], last.alerts[at]
 			continue
 		}
-		e = e.unpacked()
+		if e = e.unpacked(); len(e.Alerts) == 0 { // see archive.load
+			continue
+		}
 		isErased := true
 		for _, a := range e.Alerts {
+			s.alerts[i] = alertIDs{append(s.alerts[i].current, a.ID), append(s.alerts[i].former, a.Formerly...)}
 			if _, id, _ := strings.Cut(a.Entity, ":"); table.IsStandIn(id) {
 				s.Erased[originOf(a)] = e.ID
 			} else {
@@ -100,6 +131,7 @@ func snapshotOf(all []*Entry, caseOf map[string]string, last *caseevents.Snapsho
 			s.Cases[i].DecidedAt = d.At.Time()
 		}
 	}
+	s.Resolve = s.resolver()
 	return s
 }
 

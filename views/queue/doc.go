@@ -1,4 +1,4 @@
-// Package queue keeps a view server's cases up to date, and answers queries about them from memory.
+// Package queue keeps a view server's cases up to date, and answers queries about them.
 //
 //	alerts table ─┐
 //	              ├─► Service ─► cases.Joiner ─► index ─► routes, live push, webhooks
@@ -16,6 +16,8 @@
 //	rates.go    notices when exchange rates change
 //	entry.go    a case with its status and history
 //	pack.go     a compact form for decided cases
+//	evict.go    moves decided cases between memory and the archive
+//	archive.go  finds and reads the cases that are only on disk
 //	index.go    finds cases by id, alert or order
 //	filter.go   parses a query
 //	search.go   filters, counts, sorts and pages

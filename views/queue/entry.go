@@ -33,6 +33,8 @@ type Entry struct {
 	idBits                   uint64 // the bits of its entities' ids; see bitOf
 
 	packed *packed // if set, it replaces Case and Decisions. Such an entry never leaves this package; see unpacked
+
+	archived archived // likewise
 }
 
 // traits holds the searchable fields that many cases share. Lists have one item on each line.

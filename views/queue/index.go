@@ -1,6 +1,7 @@
 package queue
 
 import (
+	"iter"
 	"maps"
 	"slices"
 	"time"
@@ -10,16 +11,19 @@ import (
 	"weir/views/query"
 )
 
-// index holds all cases, some of them packed. Service guards it with a lock.
+// index holds all cases, some of them packed or archived. Service guards it with a lock.
 type index struct {
 	entries   []*Entry       // in no order
 	position  map[string]int // in entries, by case id
 	byAlert   map[string]*Entry
 	byOrder   entriesBy
-	overlaps  map[string]struct{} // the orders that are in several cases
+	overlaps  map[string]struct{} // the orders that may be in several cases
 	undecided set
 	snoozed   set
 	unpacked  set // the decided cases that aren't packed yet
+
+	archive *archive // the cases that aren't in the fields above
+	evicted int      // from those fields; only the updater uses it
 
 	open     int // cases that need a decision
 	exchange query.Exchange
@@ -27,7 +31,7 @@ type index struct {
 
 func newIndex() *index {
 	return &index{position: map[string]int{}, byAlert: map[string]*Entry{}, byOrder: entriesBy{},
-		overlaps: map[string]struct{}{}, undecided: set{}, snoozed: set{}, unpacked: set{}}
+		overlaps: map[string]struct{}{}, undecided: set{}, snoozed: set{}, unpacked: set{}, archive: new(archive)}
 }
 
 // entriesBy maps a key to its cases. Most keys have one.
@@ -58,9 +62,13 @@ func (x *index) apply(changed []*Entry, removed []string) {
 	}
 }
 
-// rebuilt is like apply, but returns a new index and leaves x unchanged.
+// rebuilt is like apply, but returns a new index and leaves x unchanged. The two share their archive.
 func (x *index) rebuilt(changed []*Entry, removed []string) *index {
 	gone, next := make(map[string]bool, len(removed)), newIndex()
+	next.archive = x.archive
+	for id := range x.overlaps { // those between archived cases
+		next.checkOverlap(id)
+	}
 	for _, id := range removed {
 		gone[id] = true
 	}
@@ -88,9 +96,8 @@ func (x *index) add(e *Entry) {
 	}
 	for i := range c.Orders {
 		id := c.Orders[i].ID
-		if x.byOrder.add(id, e); len(x.byOrder[id]) > 1 {
-			x.overlaps[id] = struct{}{}
-		}
+		x.byOrder.add(id, e)
+		x.checkOverlap(id)
 	}
 	if needsDecision(e.Status) {
 		x.open++
@@ -131,9 +138,21 @@ func (x *index) remove(id string) {
 	}
 	for i := range c.Orders {
 		id := c.Orders[i].ID
-		if x.byOrder.remove(id, e); len(x.byOrder[id]) < 2 {
-			delete(x.overlaps, id)
-		}
+		x.byOrder.remove(id, e)
+		x.checkOverlap(id)
+	}
+}
+
+// casesWith returns how many cases have an order. Very rarely, it counts an archived one too many.
+func (x *index) casesWith(order string) int {
+	return len(x.byOrder[order]) + len(x.archive.mayHaveOrder(order))
+}
+
+func (x *index) checkOverlap(order string) {
+	if x.casesWith(order) > 1 {
+		x.overlaps[order] = struct{}{}
+	} else {
+		delete(x.overlaps, order)
 	}
 }
 
@@ -147,12 +166,24 @@ func (x *index) awake(now time.Time) (entries []*Entry) {
 	return entries
 }
 
-// find returns the case that has an id now, or that absorbed the case with that id. It returns nil if there is none.
+// find is like lookup.find, for a case that is in memory.
 func (x *index) find(id string) *Entry {
 	if alertID, ok := cases.AlertOf(id); ok {
 		return x.byAlert[alertID]
 	}
 	return nil
+}
+
+// all lists the cases, apart from some records of the archive. See archive.entries.
+func (x *index) all(except map[uint64]bool) iter.Seq[*Entry] {
+	return func(yield func(*Entry) bool) {
+		for _, e := range x.entries {
+			if !yield(e) {
+				return
+			}
+		}
+		x.archive.entries(except)(yield)
+	}
 }
 
 // set is a set of cases.

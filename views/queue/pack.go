@@ -31,6 +31,9 @@ func (e *Entry) pack(version uint64) *Entry {
 
 // unpacked returns an entry with its case and decisions. The entry may be nil.
 func (e *Entry) unpacked() *Entry {
+	if e != nil && e.archived.archive != nil {
+		return e.archived.archive.load(e.archived.record)
+	}
 	if e == nil || e.packed == nil {
 		return e
 	}
@@ -45,6 +48,11 @@ func (e *Entry) unpacked() *Entry {
 		e.packed.whole.Store(new(weak.Make(&whole)))
 	}
 	return &whole
+}
+
+// isUnchangedSince reports whether a case is known not to have changed since a State.Version.
+func (e *Entry) isUnchangedSince(version uint64) bool {
+	return e.packed != nil && e.packed.since <= version || e.archived.archive != nil && e.archived.since <= version
 }
 
 // mayHave reports whether one of a case's entities may have an id. It rules out most cases without unpacking them.

@@ -36,9 +36,12 @@ type purge struct {
 type keeper struct {
 	store      *store // nil if cases aren't kept
 	mayResume  bool   // the store is from an earlier run, and hasn't been read yet
-	restored   []*cases.Case
+	restored   *index // until it is shown
 	savedAt    time.Time
 	needsPurge bool // the files may have earlier versions with an erased customer
+
+	moves  []func(*index) // see move
+	damage error          // why the joiner couldn't read a record
 }
 
 // Purge asks for the cases on disk to catch up, and for their earlier versions to be removed from the files. It doesn't
@@ -79,7 +82,7 @@ func (u *updater) resume(ctx context.Context, exchange query.Exchange) error {
 	}
 	switch {
 	case err == nil:
-		u.cfg.Logger.Debug("cases restored from disk", "cases", len(u.restored))
+		u.cfg.Logger.Debug("cases restored from disk", "cases", len(u.restored.entries)+len(u.restored.archive.summaries))
 	case ctx.Err() != nil:
 		return err
 	default:
@@ -109,9 +112,13 @@ func (u *updater) restore(ctx context.Context, tables resumable, exchange query.
 	if selective, ok := tables.(selective); ok {
 		watch = selective.WatchEntity
 	}
-	var restored []*cases.Case
-	err = u.store.each(func(id uint64, data []byte) { restored = append(restored, joiner.Restore(id, data, watch)...) })
-	if err != nil {
+	u.restored = newIndex()
+	err = u.store.each(func(id uint64, data []byte) {
+		for _, c := range joiner.Restore(id, data, watch) {
+			u.restored.add(newEntry(c, decisionsOn(c), u.cfg.Now()))
+		}
+	})
+	if u.finishMoves(); err != nil {
 		return err
 	}
 	err = tables.ChangedSince(ctx, checkpoint, func(entity string) {
@@ -119,7 +126,7 @@ func (u *updater) restore(ctx context.Context, tables resumable, exchange query.
 		u.needsPurge = u.needsPurge || table.IsStandIn(idOf(entity)) // erased while an older version was running
 	})
 	if err == nil {
-		u.joiner, u.restored, u.allAlerts, u.allOrders, u.replaceAll = joiner, restored, true, false, true
+		u.joiner, u.allAlerts, u.allOrders, u.replaceAll = joiner, true, false, true
 	}
 	return err
 }
@@ -148,6 +155,9 @@ func (u *updater) keep(ctx context.Context, isWhole, isLast bool) {
 
 // save writes what has changed since the last call, and reports whether the files are now current.
 func (u *updater) save(ctx context.Context) bool {
+	if u.index.archive.pins.Load() > 0 { // a later reader needs none of the records that this save deletes
+		return false
+	}
 	checkpoint, asOf, err := u.cfg.Tables.(resumable).Checkpoint(ctx)
 	if errors.As(err, new(*query.NotReadyError)) {
 		return false
@@ -170,27 +180,19 @@ func (u *updater) save(ctx context.Context) bool {
 	if err != nil {
 		u.cfg.Logger.Warn("cannot store cases; they will be joined again after a restart", "error", err)
 		u.dropStore()
-		u.store, u.allOrders = nil, true // for a joiner that doesn't collect records
+		u.store, u.joiner = nil, nil // for a joiner that doesn't use records
 	}
 	return true
 }
 
 // dropStore deletes the files, whose records the joiner no longer knows or can't bring up to date.
 func (u *updater) dropStore() {
-	if u.mayResume, u.restored, u.needsPurge = false, nil, false; u.store == nil {
+	if u.mayResume, u.restored, u.moves, u.needsPurge = false, nil, nil, false; u.store == nil {
 		return
 	}
+	u.emptyArchive()
 	if err := u.store.remove(); err != nil {
 		u.cfg.Logger.Warn("cannot delete the stored cases; stop the server, and delete their folder", "error", err)
 		u.store = nil
 	}
-}
-
-// withRestored returns an index of the restored cases.
-func withRestored(restored []*cases.Case, now time.Time) *index {
-	x := newIndex()
-	for _, c := range restored {
-		x.add(newEntry(c, decisionsOn(c), now))
-	}
-	return x
 }

@@ -111,7 +111,7 @@ func (s *lastingShop) ChangedSince(_ context.Context, checkpoint []byte, touch f
 }
 
 // expectFreshCases compares the cases with those of a server that has stored nothing.
-func (s *lastingShop) expectFreshCases(when string) {
+func (s *lastingShop) expectFreshCases(when string, more ...string) {
 	s.t.Helper()
 	cfg := s.cfg
 	cfg.Dir, cfg.Tables = "", s.Tables
@@ -119,11 +119,14 @@ func (s *lastingShop) expectFreshCases(when string) {
 	defer cancel()
 	fresh := &shop{t: s.t, service: queue.New(cfg)}
 	go fresh.service.Run(ctx)
-	for _, params := range []string{"", "status=open"} {
+	for _, params := range append(more, "", "status=open") {
 		if got, want := s.search(params), fresh.search(params); !reflect.DeepEqual(got, want) {
 			s.t.Fatalf("%s, ?%s: got %s with %+v, want %s with %+v", when, params, ids(got.Cases), got, ids(want.Cases),
 				want)
 		}
+	}
+	if got, want := s.listings(), fresh.listings(); !reflect.DeepEqual(got, want) {
+		s.t.Fatalf("%s: got %+v, want %+v", when, got, want)
 	}
 }
 

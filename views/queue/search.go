@@ -99,7 +99,7 @@ func (x *index) search(f *Filter) *Answer {
 	sum, rank := newTotal(x), rankings[f.sort]
 	var best []ranked // sorted, with one more than a page, to know whether there is another
 	if f.skipsDecided() {
-		a.Counts.Decided = len(x.entries) - len(x.undecided)
+		a.Counts.Decided = len(x.entries) - len(x.undecided) + len(x.archive.summaries)
 	}
 	x.each(f, func(e *Entry) {
 		if a.Counts.add(e); !f.matchesTab(e) {
@@ -111,6 +111,7 @@ func (x *index) search(f *Filter) *Answer {
 		if f.after != nil && compareRanked(r, *f.after) <= 0 || len(best) > f.limit && compareRanked(r, best[f.limit]) > 0 {
 			return
 		}
+		r.entry = e.detached()
 		i, _ := slices.BinarySearchFunc(best, r, compareRanked)
 		best = slices.Insert(best[:min(len(best), f.limit)], i, r)
 	})
@@ -126,37 +127,69 @@ func (x *index) search(f *Filter) *Answer {
 }
 
 // each calls fn for the cases that match a filter, ignoring status and assignee. It visits no decided case if the
-// filter skips them, and only the named cases if it names alerts or orders.
+// filter skips them, and only the named cases if it names alerts or orders. To keep an entry, see detached.
 func (x *index) each(f *Filter, fn func(*Entry)) {
+	l := x.lookUp(f.ids()...)
 	alerts, orders, ordersAsEntities := set{}, set{}, set{}
 	for _, id := range f.alert {
-		alerts.add(x.byAlert[id])
+		alerts.add(l.withAlert(id))
 	}
 	for _, id := range f.order {
-		orders.add(x.byOrder[id]...)
+		orders.add(l.withOrder(id)...)
 	}
 	for _, entity := range f.entity {
 		if id, ok := strings.CutPrefix(entity, "order:"); ok {
-			ordersAsEntities.add(x.byOrder[id]...)
+			ordersAsEntities.add(l.withOrder(id)...)
 		}
 	}
-	matchesText := x.textMatcher(f.text, f.hadMask)
-	candidates := slices.Values(x.entries)
+	matchesText := l.textMatcher(f.text, f.hadMask)
+	candidates, loaded := x.all(l.records), l.loaded.entries
 	switch {
 	case f.skipsDecided():
-		candidates = maps.Keys(x.undecided)
+		candidates, loaded = maps.Keys(x.undecided), nil
 	case len(f.alert) > 0:
-		candidates = maps.Keys(alerts)
+		candidates, loaded = maps.Keys(alerts), nil
 	case len(f.order) > 0:
-		candidates = maps.Keys(orders)
+		candidates, loaded = maps.Keys(orders), nil
+	case len(f.entity) > 0:
+		candidates = slices.Values(x.entries)
 	}
-	for e := range candidates {
+	visit := func(e *Entry) {
 		if (len(f.alert) == 0 || alerts.has(e)) && (len(f.order) == 0 || orders.has(e)) && f.matchesAlerts(e) &&
 			(len(f.entity) == 0 || ordersAsEntities.has(e) || slices.ContainsFunc(f.entity, e.involves)) &&
 			(f.text == "" || matchesText(e)) {
 			fn(e)
 		}
 	}
+	for e := range candidates {
+		visit(e)
+	}
+	for _, e := range loaded {
+		visit(e)
+	}
+}
+
+// ids returns the ids of all that a filter names, without their kinds.
+func (f *Filter) ids() []string {
+	ids := slices.Concat(f.alert, f.order)
+	if f.text != "" {
+		ids = append(ids, f.text)
+	}
+	for _, entity := range slices.Concat(f.entity, entitiesIn(f.text)) {
+		ids = append(ids, idOf(entity))
+	}
+	return ids
+}
+
+// entitiesIn returns the entities that the filter q may stand for.
+func entitiesIn(text string) (entities []string) {
+	if strings.Contains(text, ":") {
+		entities = append(entities, text)
+	}
+	if addr, ok := event.ParseAddress(strings.TrimPrefix(strings.ToLower(text), "ip:")); ok {
+		entities = append(entities, "ip:"+event.IPEntity(addr.String()))
+	}
+	return entities
 }
 
 // skipsDecided reports whether a filter lists no decided case, and has nothing that would change their count.
@@ -184,17 +217,10 @@ func (e *Entry) involves(entity string) bool {
 
 // textMatcher returns a test for the filter q. Parts of ids don't match, because they would let a role that sees masks
 // find an id one character at a time.
-func (x *index) textMatcher(text string, hadMask bool) func(*Entry) bool {
-	named, lower := set{}, strings.ToLower(text)
-	named.add(x.find(text), x.byAlert[text])
-	named.add(x.byOrder[text]...)
-	var entities []string
-	if strings.Contains(text, ":") {
-		entities = append(entities, text)
-	}
-	if addr, ok := event.ParseAddress(strings.TrimPrefix(lower, "ip:")); ok {
-		entities = append(entities, "ip:"+event.IPEntity(addr.String()))
-	}
+func (l lookup) textMatcher(text string, hadMask bool) func(*Entry) bool {
+	named, lower, entities := set{}, strings.ToLower(text), entitiesIn(text)
+	named.add(l.find(text), l.withAlert(text))
+	named.add(l.withOrder(text)...)
 	bit, hasID := bitOf(text), func(entity string) bool { return idOf(entity) == text }
 	if hadMask {
 		isPerson := func(entity string) bool {

@@ -54,7 +54,7 @@ type Config struct {
 	Now      func() time.Time // defaults to time.Now
 }
 
-// Service keeps all cases in memory. Its methods may be called concurrently.
+// Service keeps all cases, the decided ones mostly on disk. Its methods may be called concurrently.
 type Service struct {
 	cfg        Config
 	start      func()
@@ -145,7 +145,7 @@ func (s *Service) peek(ctx context.Context, fn func(*index)) (State, error) {
 		return State{}, cmp.Or(s.problem, errJoining)
 	}
 	fn(s.index)
-	return s.state, nil
+	return s.state, s.index.archive.err()
 }
 
 // IsReady starts the service, and reports whether a server should take requests as far as cases are concerned. That is
@@ -172,24 +172,32 @@ func (s *Service) State(ctx context.Context) (State, error) { return s.read(ctx,
 
 // Search returns a page of the cases that match a filter.
 func (s *Service) Search(ctx context.Context, f *Filter) (a *Answer, state State, err error) {
-	state, err = s.read(ctx, func(x *index) { a = x.search(f) })
-	return a, state, err
+	if state, err = s.read(ctx, func(x *index) { a = x.search(f) }); err != nil {
+		return nil, state, err
+	}
+	return a, state, nil
 }
 
 // Find returns a case by its id or a former one. It returns nil if there is none.
 func (s *Service) Find(ctx context.Context, id string) (e *Entry, state State, err error) {
-	state, err = s.read(ctx, func(x *index) { e = x.find(id) })
-	return e.unpacked(), state, err
+	if state, err = s.read(ctx, func(x *index) { e = x.lookUp(id).find(id) }); err != nil {
+		return nil, state, err
+	}
+	return e.unpacked(), state, nil
 }
 
 // All returns every case that matches a filter, sorted by id. A nil filter matches all cases. It fails if the cases may
 // be incomplete.
 func (s *Service) All(ctx context.Context, f *Filter) (all []*Entry, err error) {
 	f = cmp.Or(f, new(Filter))
+	var pinned *archive
+	unpin := func() {}
+	defer func() { unpin() }()
 	state, err := s.read(ctx, func(x *index) {
+		pinned, unpin = x.archive, x.archive.pin()
 		x.each(f, func(e *Entry) {
 			if f.matchesTab(e) {
-				all = append(all, e)
+				all = append(all, e.detached())
 			}
 		})
 	})
@@ -197,7 +205,10 @@ func (s *Service) All(ctx context.Context, f *Filter) (all []*Entry, err error) 
 		return nil, cmp.Or(err, errIndexing)
 	}
 	slices.SortFunc(all, compareIDs)
-	return unpackAll(all), nil
+	if unpackAll(all); pinned.err() != nil {
+		return nil, pinned.err()
+	}
+	return all, nil
 }
 
 func compareIDs(a, b *Entry) int { return strings.Compare(a.key.id, b.key.id) }

@@ -106,9 +106,20 @@ func (s *store) each(fn func(id uint64, data []byte)) error {
 	return err
 }
 
+func recordKey(id uint64) []byte { return binary.BigEndian.AppendUint64([]byte(recordPrefix), id) }
+
+// readRecord returns a record that must exist. Any goroutine may call it.
+func readRecord(db *engine.Local, id uint64) ([]byte, error) {
+	value, err := db.Get(string(recordKey(id)))
+	if err != nil {
+		return nil, err
+	}
+	return unseal(value)
+}
+
 // putRecord adds a record to the current save, or deletes it if data is nil.
 func (s *store) putRecord(id uint64, data []byte) {
-	key := binary.BigEndian.AppendUint64([]byte(recordPrefix), id)
+	key := recordKey(id)
 	s.sum ^= xxhash.Sum64(key)
 	if s.put(string(key), data); s.bytes >= batchBytes {
 		s.flush()

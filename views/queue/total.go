@@ -9,7 +9,7 @@ import (
 type total struct {
 	atRisk, stoppable, held cases.Money
 	exchange                query.Exchange
-	overlapping             set                   // the cases that have an order in common with another
+	overlapping             map[string]bool       // the ids of the cases that may have an order in common with another
 	counted                 map[countedOrder]bool // the orders of such cases, so far
 }
 
@@ -21,16 +21,23 @@ type countedOrder struct {
 
 func newTotal(x *index) *total {
 	none := cases.Money{Currency: x.exchange.Base}
-	t := &total{atRisk: none, stoppable: none, held: none, exchange: x.exchange, overlapping: set{},
+	t := &total{atRisk: none, stoppable: none, held: none, exchange: x.exchange, overlapping: map[string]bool{},
 		counted: map[countedOrder]bool{}}
 	for id := range x.overlaps {
-		t.overlapping.add(x.byOrder[id]...)
+		for _, e := range x.byOrder[id] {
+			t.overlapping[e.key.id] = true
+		}
+		for _, record := range x.archive.mayHaveOrder(id) {
+			var e Entry
+			x.archive.summaries[record].decode(&e)
+			t.overlapping[e.key.id] = true
+		}
 	}
 	return t
 }
 
 func (t *total) add(e *Entry) {
-	if !t.overlapping.has(e) {
+	if !t.overlapping[e.key.id] {
 		addMoney(&t.atRisk, &e.atRisk)
 		addMoney(&t.stoppable, &e.stoppable)
 		addMoney(&t.held, &e.held)

@@ -56,6 +56,7 @@ type updater struct {
 // update applies the changes since the last call. Large cases may have to wait, unless it must be exact.
 func (u *updater) update(ctx context.Context, take func() Changes, isExact bool) (err error) {
 	u.builtLarge = false
+	u.dropIfDamaged()
 	progress := u.cfg.Tables.Progress() // first, so that the cases are at least as fresh as they claim
 	exchange, err := u.cfg.Exchange()
 	if err != nil {
@@ -106,6 +107,7 @@ func (u *updater) update(ctx context.Context, take func() Changes, isExact bool)
 	if isExact && now.Sub(u.shelvedAt).Abs() >= shelveEvery {
 		u.shelvedAt = now
 		u.shelve(now)
+		u.evict()
 	}
 	return nil
 }
@@ -129,7 +131,7 @@ func (u *updater) mayErase(c *Changes) bool {
 		_, id, _ := strings.Cut(entity, ":")
 		return table.IsStandIn(id)
 	}) || u.index != nil && slices.ContainsFunc(c.Orders, func(id string) bool {
-		if len(u.index.byOrder[id]) == 0 {
+		if u.index.casesWith(id) == 0 {
 			return false
 		}
 		row, _ := u.cfg.Tables.Order(id)
@@ -139,10 +141,15 @@ func (u *updater) mayErase(c *Changes) bool {
 
 // dropCases makes requests fail until an update succeeds, because the old cases would still show an erased customer.
 func (u *updater) dropCases() {
-	if u.joiner != nil {
+	if u.hideCases(); u.joiner != nil {
 		u.dropStore()
 	}
-	if u.joiner = nil; u.index == nil {
+	u.joiner = nil
+}
+
+// hideCases takes the index from readers.
+func (u *updater) hideCases() {
+	if u.moves = nil; u.index == nil {
 		return
 	}
 	u.mu.Lock()
@@ -202,8 +209,11 @@ func (u *updater) touchOrders(c *Changes, exchange query.Exchange) {
 // options returns the options for a joiner that starts over, and notes the currency and rates that it uses.
 func (u *updater) options(exchange query.Exchange) cases.Options {
 	u.base = exchange.Base
-	return cases.Options{Exchange: u.rates.record(exchange), Trusted: u.trusted.has, Alerts: u.cfg.Tables.Alerts,
-		Saves: u.store != nil}
+	options := cases.Options{Exchange: u.rates.record(exchange), Trusted: u.trusted.has, Alerts: u.cfg.Tables.Alerts}
+	if u.store != nil {
+		options.Saves, options.Archive = true, u
+	}
+	return options
 }
 
 // readAlerts passes the changed rows to the joiner. If it fails, the next call reads all rows.
@@ -232,19 +242,18 @@ func (u *updater) readAlerts(ctx context.Context, c *Changes, isExact bool) (err
 		seen[entity] = true
 		u.joiner.SetAlerts(entity, row)
 	})
-	for _, entity := range u.joiner.Entities() {
-		if err == nil && !seen[entity] {
-			u.joiner.SetAlerts(entity, nil)
-		}
+	if err == nil {
+		u.joiner.RemoveOthers(seen)
 	}
 	return err
 }
 
 // publish shows the changes to readers, all at once.
 func (u *updater) publish(changed []*cases.Case, removed []string, exchange query.Exchange, state State) {
+	u.finishMoves()
 	now, x := u.cfg.Now(), u.index // only this goroutine writes, so it can read without the lock
 	if u.replaceAll {
-		x, u.restored = withRestored(u.restored, now), nil
+		x, u.restored = cmp.Or(u.restored, newIndex()), nil
 	}
 	entries := make([]*Entry, len(changed))
 	for i, c := range changed {

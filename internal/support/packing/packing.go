@@ -3,6 +3,8 @@
 // It handles strings, bools, signed integers, slices, maps, pointers that aren't nil, and structs whose fields are all
 // exported. The format simply follows the fields, so only the program that wrote a value can read it. Decoding
 // anything else may panic.
+//
+// Index finds such values again by hashes of their keys.
 package packing
 
 import (
