@@ -131,7 +131,7 @@ func (r *reader) prepare(secret string) {
 		"shop.yaml":       {"docs/mappings.md", `["Created at"]`},
 		"first-rule.yaml": {"docs/first-rule.md", "- id: staff_coupon\n"},
 		"rules.yaml":      {"docs/rules.md", "- id: card_testing\n"},
-		"monitors.yaml":   {"docs/incidents.md", "- id: french_cards\n"},
+		"monitors.yaml":   {"docs/reference/incidents.md", "- id: french_cards\n"},
 		"books.yaml":      {"docs/metrics.md", "- name: book_revenue\n"},
 	} {
 		for _, block := range codeBlock.FindAllStringSubmatch(pages[example.page], -1) {
