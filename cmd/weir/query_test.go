@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"os"
 	"regexp"
 	"strings"
 	"testing"
@@ -89,11 +88,9 @@ func (r *running) printsAnswers(token string) {
 			r.t.Errorf("got %+v, want %+v", got, c)
 		}
 	}
-	manual, err := os.ReadFile("../../docs/questions.md")
-	if err != nil {
-		r.t.Fatal(err)
-	}
-	for _, m := range regexp.MustCompile(`(?m)^weir query [^#\n]*`).FindAllString(string(manual), -1) {
+	pages := manual(r.t)
+	examples := pages["docs/questions.md"] + pages["docs/reference/questions.md"]
+	for _, m := range regexp.MustCompile(`(?m)^weir query [^#\n]*`).FindAllString(examples, -1) {
 		args := regexp.MustCompile(`'[^']*'|\S+`).FindAllString(m, -1)[1:]
 		for i := range args {
 			args[i] = strings.Trim(args[i], "'")
