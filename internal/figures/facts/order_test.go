@@ -184,7 +184,7 @@ func TestOrdersAndEventsHaveTheSameSales(t *testing.T) {
 }
 
 func TestTheManualListsEveryColumn(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/facts.md")
+	page, err := os.ReadFile("../../../docs/reference/facts.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -197,7 +197,7 @@ func TestTheManualListsEveryColumn(t *testing.T) {
 		text := sections["in all tables"] + sections[of.String()] + sections["sales"]
 		for _, c := range facts.NewSchema().Columns[of] {
 			if row := fmt.Sprintf("| `%s` | %s |", c.Name, c.Kind); !strings.Contains(text, row) {
-				t.Errorf("docs/facts.md lacks this row for %s: %s", of, row)
+				t.Errorf("docs/reference/facts.md lacks this row for %s: %s", of, row)
 			}
 		}
 	}
