@@ -24,7 +24,7 @@ var procedures = map[string]string{
 	"kafka: Add partitions":                        "TestRepartitionWhileRunning TestRebuiltMetricsSurviveRepartitionAndRestore",
 	"upgrade: Replace instances":                   "TestRunbookForInstances TestDataOfReleasedVersionsOpens TestRollingUpgrade",
 	"reference/upgrade: Compare before you switch": "TestASecondInstallationReplacesTheFirst",
-	"live: Client rules":                           "TestReconnectResumesWithADelta",
+	"reference/live: Client rules":                 "TestReconnectResumesWithADelta",
 
 	"operations: Check an installation":                 "TestDoctorSuggestsFixes",
 	"reference/operations: Rolling restarts":            "TestRunbookForInstances TestRollingRestarts TestStandbysTakeOver",
