@@ -14,7 +14,7 @@ import (
 	"weir/topology/client"
 )
 
-var rewrite = flag.Bool("rewrite", false, "write the table of topics in docs/kafka.md")
+var rewrite = flag.Bool("rewrite", false, "write the table of topics in docs/reference/kafka.md")
 
 func allows(t *testing.T, c *Config, command, topic string, operation client.Operation) bool {
 	t.Helper()
@@ -120,7 +120,8 @@ func TestEveryTopicThatAViewServerCreatesIsDeclared(t *testing.T) {
 }
 
 func TestTheManualListsTheTopics(t *testing.T) {
-	const page, start, end = "../docs/kafka.md", "<!-- topics: written by make rewrite -->\n", "<!-- end of topics -->"
+	const page = "../docs/reference/kafka.md"
+	const start, end = "<!-- topics: written by make rewrite -->\n", "<!-- end of topics -->"
 	text, err := os.ReadFile(page)
 	before, rest, hasStart := strings.Cut(string(text), start)
 	have, after, hasEnd := strings.Cut(rest, end)

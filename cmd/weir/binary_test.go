@@ -417,7 +417,7 @@ func TestTopicsAreCreatedShownAndFed(t *testing.T) {
 	}
 	var described []topicJSON
 	r = weir(t, invocation{args: []string{"topics", "--format", "json"}, env: []string{at}})
-	manual, _ := os.ReadFile("../../docs/kafka.md")
+	manual, _ := os.ReadFile("../../docs/reference/kafka.md")
 	if err := json.Unmarshal([]byte(r.out), &described); err != nil ||
 		!strings.Contains(string(manual), fmt.Sprintf("weir has %d topics", len(described))) ||
 		described[0].Partitions != 3 || described[0].RecordsUpperBound == 0 {

@@ -176,7 +176,7 @@ func TestRebuiltMetricsSurviveRepartitionAndRestore(t *testing.T) {
 	o.start()
 	o.awaitRebuilt(topology.GroupMetrics, "counted_since")
 
-	o.run("kafka: Add partitions", "weir topics repartition", "--partitions", "3")
+	o.run("reference/kafka: Add partitions", "weir topics repartition", "--partitions", "3")
 	o.cl = dial(t, o.kafka)
 	o.order("bob", 1, 10)
 	o.serve.settled(30)

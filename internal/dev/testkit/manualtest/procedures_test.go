@@ -21,7 +21,7 @@ var procedures = map[string]string{
 	"first-rule: Make a rule from a case":          "TestBrowserWritesANewRule",
 	"reference/sinks: Ready dashboards":            "TestProvisioningFitsTogether TestDashboardsAskForWhatThereIs",
 	"kafka: Set up":                                "TestTheManualRuns",
-	"kafka: Add partitions":                        "TestRepartitionWhileRunning TestRebuiltMetricsSurviveRepartitionAndRestore",
+	"reference/kafka: Add partitions":              "TestRepartitionWhileRunning TestRebuiltMetricsSurviveRepartitionAndRestore",
 	"upgrade: Replace instances":                   "TestRunbookForInstances TestDataOfReleasedVersionsOpens TestRollingUpgrade",
 	"reference/upgrade: Compare before you switch": "TestASecondInstallationReplacesTheFirst",
 	"reference/live: Client rules":                 "TestReconnectResumesWithADelta",
