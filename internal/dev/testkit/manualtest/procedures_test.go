@@ -40,12 +40,13 @@ var procedures = map[string]string{
 	"connections: Move weir to another address":  "TestACopyLeavesTheWebhooksUntilTheMoveIsConfirmed",
 	"connections: Connect a store with a key":    "TestDashboardInABrowser",
 	"woocommerce: Install the plugin":            "TestWooCommercePluginStopsACardTester",
-	"deployment: Set up remote tables":           "TestRemoteViewServerAnswersLikeACopy",
-	"deployment: Protect remote tables":          "TestSecretsRotateWithoutAGap",
 	"security: Before other machines reach weir": "TestWalkThroughTheProduct TestWeirRunsWithTheACLsThatItPrints",
 	"reference/access: Single sign-on":           "TestSignInAtTheProvider",
 	"reference/access: When somebody leaves":     "TestAdminsRemovePeople TestTokensReachAllServersOfACluster",
 	"models: Try the rule, then turn it on":      "TestSuggestedRulesAreBacktestedAndStartInShadow",
+
+	"reference/deployment: Set up remote tables":  "TestRemoteViewServerAnswersLikeACopy",
+	"reference/deployment: Protect remote tables": "TestSecretsRotateWithoutAGap",
 
 	"runbook: WeirDown":                 "TestRunbookForDamagedFolders",
 	"runbook: WeirNotRunning":           "TestProvisioningFitsTogether",
