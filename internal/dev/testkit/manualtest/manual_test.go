@@ -132,7 +132,7 @@ func declaredTests(t *testing.T) map[string]bool {
 	return tests
 }
 
-// The security checklist in testdata/asvs.md names a test for each claim of docs/security.md.
+// The security checklist in testdata/asvs.md names a test for each claim of docs/reference/security.md.
 func TestTestsInTheManualExist(t *testing.T) {
 	checklist, err := os.ReadFile(root + "cmd/weir/testdata/asvs.md")
 	if err != nil {
