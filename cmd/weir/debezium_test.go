@@ -40,11 +40,11 @@ var shopTotals = []struct{ metric, minus, label, sql string }{
 	{"deliveries", "", "carrier", "SELECT carrier, count(*) FROM shipments WHERE delivered_at IS NOT NULL GROUP BY 1"},
 }
 
-// TestTablesThroughDebezium reads a shop's tables through a real Debezium, both with the mapping in docs/mappings.md
-// and with the one that weir connect proposes. All totals must match the database.
+// TestTablesThroughDebezium reads a shop's tables through a real Debezium, both with the mapping in
+// docs/reference/mappings.md and with the one that weir connect proposes. All totals must match the database.
 func TestTablesThroughDebezium(t *testing.T) {
 	crashKafka(t)
-	page := manual(t)["docs/mappings.md"]
+	page := manual(t)["docs/reference/mappings.md"]
 	config := page[strings.Index(page, "sources:\n  - topic: shop.public.orders"):]
 	w := startUp(t, config[:strings.Index(config, "```")])
 	sql, err := filepath.Abs("testdata/shop.sql")
