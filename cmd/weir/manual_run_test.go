@@ -130,7 +130,8 @@ func (r *reader) prepare(secret string) {
 	for file, example := range map[string]struct{ page, has string }{
 		"shop.yaml":       {"docs/mappings.md", `["Created at"]`},
 		"first-rule.yaml": {"docs/first-rule.md", "- id: staff_coupon\n"},
-		"rules.yaml":      {"docs/rules.md", "- id: card_testing\n"},
+		"rules.yaml":      {"docs/reference/rules.md", "- id: card_testing\n"},
+		"addresses.yaml":  {"docs/rules.md", "- id: many_addresses\n"},
 		"monitors.yaml":   {"docs/reference/incidents.md", "- id: french_cards\n"},
 		"books.yaml":      {"docs/metrics.md", "- name: book_revenue\n"},
 	} {
