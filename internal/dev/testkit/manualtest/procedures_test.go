@@ -86,7 +86,7 @@ var procedures = map[string]string{
 }
 
 // explanations lists the sections whose numbered lists describe what weir does, rather than steps to follow.
-var explanations = []string{"architecture: Erasing a customer", "decide: Precedence", "settings: Settings"}
+var explanations = []string{"architecture: Erasing a customer", "reference/decide: Precedence", "settings: Settings"}
 
 func TestEveryProcedureHasATest(t *testing.T) {
 	sections, tests := Sections(Pages(t, root)), declaredTests(t)
