@@ -156,7 +156,7 @@ func (o *order) disproves(rec *assessment.Record, given assessment.Reason) bool 
 }
 
 // stillCounts returns an answer's match with the weight that it has now. It returns false if the rule has none anymore,
-// or if an analyst has dismissed the match.
+// if an analyst has dismissed the match, or if the fraud behind it was taken back.
 func (r *reader) stillCounts(o *order, given assessment.Reason, atMs int64) (assessment.Reason, bool) {
 	if given.Source == assessment.FromList { // listed looks these up again, unless their values were erased
 		return assessment.Reason{Source: assessment.FromAnswer, Action: assessment.Review, Title: given.Title,
@@ -184,6 +184,9 @@ func (r *reader) stillCounts(o *order, given assessment.Reason, atMs int64) (ass
 			isDuring := entity == given.Entity && a.StartedMs-cooldown <= atMs && atMs <= a.LastMs+cooldown
 			switch {
 			case (isIts || isDuring) && isConfirmed(a) && r.isExcused(o, a):
+				return found, false
+			case (isIts || isDuring) && !isConfirmed(a) && of.ReadsObjections() &&
+				(a.Status == alert.Withdrawn || decide.IsTakenBack(of, a, r.row)): // the fraud that it knew of is undone
 				return found, false
 			case decide.Counts(r.set, a) || isConfirmed(a):
 				if isIts {

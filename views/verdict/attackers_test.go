@@ -49,6 +49,34 @@ func TestACardTestersOneSuccessIsNotApproved(t *testing.T) {
 	}
 }
 
+func TestACardThatWorkedBeforeTheCheckoutStoppedTheRestIsNotApproved(t *testing.T) {
+	const ip = "ip=198.51.100.7"
+	script := ""
+	for i := range 14 {
+		at, id := fmt.Sprintf("12:00:%02d", i), fmt.Sprint("o", i)
+		if script += checkout(at, id, fmt.Sprint(ip, " customer=c", i), fmt.Sprint("card=k", i)); i == 1 {
+			script += at + " payment.captured o1 amount=9.00 EUR"
+		}
+	}
+	shopWithBuiltInRules(t).play(script + "want o1 review entity/card_testing_attempts\nwant o2 approve")
+}
+
+func TestAnUndoReleasesAnOrderThatItsFraudHadBlockedAtCheckout(t *testing.T) {
+	for _, undoneAt := range []string{"12:10", "18:00"} { // the first withdraws the alert, and the second is too late
+		s := shopWithBuiltInRules(t)
+		answered := &answering{shop: s}
+		answered.answer(0, assessment.Block, "card:k", assessment.Reason{Source: assessment.FromEvent, Score: 95,
+			Rule: "fraud_history_card", Entity: "card:k", Action: assessment.Block})
+		s.judge.Answers = func(id string) ([]assessment.Record, bool) {
+			return map[string][]assessment.Record{"o": answered.records}[id], true
+		}
+		s.play(checkout("08:00", "first", "", "card=k") + "09:00 order.labelled_fraud first" +
+			checkout("12:00", "o", "", "card=k") + "want o block order/fraud_history_card")
+		s.play(checkout(undoneAt, "other", "", "card=x") + undoneAt + " shipment.dispatched other shipment=s")
+		s.play(undoneAt + " order.unlabelled first\nwant o approve")
+	}
+}
+
 func TestAnUndoReleasesTheOrdersThatItsFraudHeld(t *testing.T) {
 	shopWithBuiltInRules(t).play(checkout("08:00", "first", "", "card=k") + "09:00 order.labelled_fraud first" +
 		checkout("12:00", "back", "", "card=k") + "want back block order/fraud_history_card" +
