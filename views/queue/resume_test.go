@@ -272,6 +272,25 @@ func TestAPurgeRemovesAnErasedCustomerFromTheFiles(t *testing.T) {
 	}
 }
 
+func TestAServerPurgesAnErasedCustomerWithoutBeingAsked(t *testing.T) {
+	tier.Virtual(t, func(t *testing.T) {
+		const canary = "Zq7xWv9"
+		s := newLastingShop(t)
+		s.accuse("a", canary)
+		s.start()
+		if time.Sleep(time.Minute); !filesHave(t, s.cfg.Dir, canary) {
+			t.Fatal("the customer was never stored")
+		}
+		s.PutAlerts("customer:" + canary)
+		s.accuse("a", table.StandPrefix+strings.Repeat("x", 26))
+		if time.Sleep(time.Minute); filesHave(t, s.cfg.Dir, canary) {
+			t.Error("the files still have the customer")
+		}
+		s.stop()
+		time.Sleep(time.Minute) // for LevelDB's goroutines
+	})
+}
+
 func TestReadinessWaitsForJoiningButNotForABacklog(t *testing.T) {
 	tier.Virtual(t, func(t *testing.T) {
 		blocked := open(t, queue.Config{})

@@ -83,7 +83,9 @@ func (u *updater) update(ctx context.Context, take func() Changes, isExact bool)
 		changes = Changes{}
 	}
 	began := time.Now()
-	isExact = isExact || !began.Before(u.largeAt) || u.mayErase(&changes)
+	mayErase := u.mayErase(&changes)
+	u.needsPurge = u.needsPurge || mayErase // only `weir up` is asked for a purge
+	isExact = isExact || !began.Before(u.largeAt) || mayErase
 	u.touchOrders(&changes, exchange)
 	if err := u.readAlerts(ctx, &changes, isExact); err != nil {
 		return err
