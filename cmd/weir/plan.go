@@ -108,8 +108,8 @@ func printFactsAdvice(w io.Writer, ordersPerDay float64, p, thin capacity.Plan) 
 		fmt.Fprintf(w, "Their speed was measured with %d orders, and you will have %.0f.\n", capacity.ScannedOrders,
 			p.StoredOrders)
 	}
-	fmt.Fprintf(w, "From %.0f orders a day, keep those in ClickHouse (clickhouse.url), or the first fill takes over\n"+
-		"six hours, or a copy over one.\n", p.ClickHouseFrom)
+	fmt.Fprintf(w, "From %.0f orders a day, keep those in ClickHouse (clickhouse.url). Otherwise, the first fill takes\n"+
+		"more than six hours, or each copy takes more than one hour.\n", p.ClickHouseFrom)
 	switch {
 	case ordersPerDay >= p.ClickHouseFrom:
 		fmt.Fprintf(w, "With that and serve.tables: remote, each weir serve needs %.1f cores and %s of disk.\n",
