@@ -350,11 +350,11 @@ func TestErasedPaymentLosesItsCardAndStillFindsItsOrder(t *testing.T) {
 		`"payment_method_details":{"type":"card","card":{"brand":"visa","fingerprint":"anns-card-1","last4":"4242"}}`)
 	up.awaitAnswer("", "/v1/orders/pi_1", "anns-card-1")
 
-	wantOutput(t, weir(t, invocation{args: []string{"forget", "customer", "cus_1", "--brokers", up.kafka}}), 0,
-		topology.TableOrders)
+	erased := weir(t, invocation{args: []string{"forget", "customer", "cus_1", "--brokers", up.kafka}})
+	wantOutput(t, erased, 0, topology.TableOrders)
 	for _, text := range []string{"anns-card-1", "last4", "cus_1"} {
 		if places := findInTopics(t, dial(t, up.kafka), text); len(places) > 0 {
-			t.Errorf("%s is still in %s", text, strings.Join(places, "\n"))
+			t.Errorf("%s is still in %s\n%s", text, strings.Join(places, "\n"), erased.out)
 		}
 	}
 	up.sendStripe(http.StatusOK, secret, "charge.dispute.created",

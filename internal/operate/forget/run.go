@@ -76,15 +76,14 @@ func Run(ctx context.Context, cfg *configs.Config, customer string, o Options, l
 	if err := e.removeStaleRequests(ctx, r.Customer); err != nil {
 		return nil, err
 	}
-	r, shared, err := e.trace(ctx, r, counts)
-	if err != nil {
-		return nil, err
-	}
-	unchecked, err := e.addAliases(ctx, r, partitions)
-	if err != nil {
-		return nil, err
-	}
-	changed, err := e.erase(ctx, r, partitions)
+	var unchecked []Left
+	changed := map[string]int{}
+	r, shared, err := e.followTraces(ctx, r, counts, func(r *erasure.Request) (err error) {
+		if unchecked, err = e.addAliases(ctx, r, partitions); err != nil {
+			return err
+		}
+		return e.erase(ctx, r, partitions, changed)
+	})
 	if err != nil {
 		return nil, err
 	}

@@ -62,17 +62,18 @@ func (e *eraser) addAliases(ctx context.Context, r *erasure.Request, partitions 
 	return nil, client.Diagnose(e.cfg.Kafka, err)
 }
 
-// erase repeats a request until no group finds the customer. It returns the number of changed rows per table.
+var errCustomerIsActive = errors.New("events for this customer keep arriving; stop them and run the command again")
+
+// erase repeats a request until no group finds the customer. It adds the number of changed rows per table to changed.
 func (e *eraser) erase(
-	ctx context.Context, r *erasure.Request, partitions map[string]int32,
-) (changed map[string]int, err error) {
-	changed = map[string]int{}
+	ctx context.Context, r *erasure.Request, partitions map[string]int32, changed map[string]int,
+) error {
 	for round := 1; ; round++ {
 		sum := 0
 		for _, part := range r.Parts() {
 			now, err := e.round(ctx, part, partitions)
 			if err != nil {
-				return changed, err
+				return err
 			}
 			for table, n := range now {
 				changed[table] += n
@@ -81,11 +82,11 @@ func (e *eraser) erase(
 		}
 		switch {
 		case sum == 0 && round >= minRounds:
-			return changed, nil
+			return nil
 		case round == maxRounds:
-			return changed, errors.New("events for this customer keep arriving; stop them and run the command again")
+			return errCustomerIsActive
 		case !retry.Pause(ctx, roundPause):
-			return changed, ctx.Err()
+			return ctx.Err()
 		}
 	}
 }

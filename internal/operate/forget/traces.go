@@ -2,6 +2,7 @@ package forget
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -14,6 +15,7 @@ import (
 	"weir/processors/orders"
 	"weir/topology"
 	"weir/topology/alert"
+	"weir/topology/client"
 	"weir/topology/erasure"
 	"weir/topology/event"
 	"weir/topology/logic"
@@ -54,14 +56,68 @@ type eventKey struct {
 	hash uint64
 }
 
+// newTraces starts a search for a request's customer, without what earlier searches have found.
+func newTraces(r *erasure.Request) *traces {
+	plain := *r
+	plain.Traces = nil
+	return &traces{request: &plain, orders: map[string]bool{}, events: map[eventKey]bool{}, values: map[string]bool{},
+		kept: map[string][]string{}, sharing: map[string][]string{}, witnesses: map[string]int{},
+		erased: map[eventKey]bool{}, accounts: map[string]string{}}
+}
+
+// maxTraces limits how often one run looks for the customer's values.
+const maxTraces = 3
+
+// followTraces passes the result of trace to erase, and returns it. It repeats both if an order of the customer has
+// changed meanwhile: an event that was still on its way may have brought a card or an address.
+func (e *eraser) followTraces(ctx context.Context, r *erasure.Request, partitions []int32,
+	erase func(*erasure.Request) error,
+) (with *erasure.Request, shared []string, err error) {
+	topic := e.cfg.Names().In(topology.TableOrders)
+	for range maxTraces {
+		before, err := e.spans(ctx, topic)
+		if err != nil {
+			return nil, nil, client.Diagnose(e.cfg.Kafka, err)
+		}
+		if r, shared, err = e.trace(ctx, r, partitions); err == nil {
+			err = erase(r)
+		}
+		if err != nil {
+			return nil, nil, err
+		}
+		if hasMore, err := e.hasOrdersAfter(ctx, r, topic, before); !hasMore || err != nil {
+			return r, shared, client.Diagnose(e.cfg.Kafka, err)
+		}
+	}
+	return nil, nil, errCustomerIsActive
+}
+
+// hasOrdersAfter reports whether the orders table has a row of the customer after the given spans.
+func (e *eraser) hasOrdersAfter(ctx context.Context, r *erasure.Request, topic string, before map[int32]client.Span,
+) (bool, error) {
+	spans, err := e.spans(ctx, topic)
+	if err != nil {
+		return false, err
+	}
+	for p, s := range spans {
+		spans[p] = client.Span{From: max(s.From, before[p].To), To: s.To}
+	}
+	t := newTraces(r)
+	err = client.EachRecord(ctx, e.cfg.Kafka, topic, spans, func(record *kgo.Record) error {
+		if key := string(record.Key); !logic.IsReserved(key) {
+			t.ownOrders(key, record.Value)
+		}
+		return nil
+	})
+	return len(t.events)+len(t.values) > 0, err
+}
+
 // trace returns r extended with the customer's orders and personal values. Values that other people also use are left
-// out, and their field names are returned separately.
+// out, and their field names are returned separately. What r already has stays, with the same replacements.
 func (e *eraser) trace(
 	ctx context.Context, r *erasure.Request, partitions []int32,
 ) (with *erasure.Request, shared []string, err error) {
-	t := &traces{request: r, orders: map[string]bool{}, events: map[eventKey]bool{}, values: map[string]bool{},
-		kept: map[string][]string{}, sharing: map[string][]string{}, witnesses: map[string]int{},
-		erased: map[eventKey]bool{}, accounts: map[string]string{}}
+	t, earlier := newTraces(r), cmp.Or(r.Traces, new(erasure.Traces))
 	if err := e.rows(ctx, topology.TableOrders, func(id string, stored []byte) {
 		t.ownOrders(id, stored)
 		t.erasedOrders(id, stored)
@@ -101,7 +157,11 @@ func (e *eraser) trace(
 		t.values["email:"+hash] = true
 	}
 	slices.Sort(shared)
+	for _, id := range earlier.Orders {
+		t.orders[id] = true
+	}
 	with = r.With(slices.Sorted(maps.Keys(t.orders)), slices.Sorted(maps.Keys(t.values)), partitions...)
+	maps.Copy(with.Traces.Names, earlier.Names)
 	return with, slices.Compact(shared), e.traceAlerts(ctx, with)
 }
 

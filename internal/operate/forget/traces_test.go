@@ -51,6 +51,34 @@ func TestSharedValuesAreReportedAndKept(t *testing.T) {
 	}
 }
 
+func TestACardIsErasedWhoseOrderNamesTheCustomerOnlyMeanwhile(t *testing.T) {
+	e, topic := start(t, topology.TableOrders, 1)
+	order := func(id, customer, card string) *kgo.Record {
+		row, err := (&table.Order{CustomerId: customer,
+			Entries: []*table.Entry{{Card: &table.Card{Fingerprint: card}}}}).MarshalVT()
+		if err != nil {
+			t.Fatal(err)
+		}
+		return &kgo.Record{Key: []byte(id), Value: row}
+	}
+	e.produce(t, topic, order("o-1", "c-7", "old"), order("o-2", "", "new")) // order.created is on its way
+	var erased []map[string]string
+	r, _, err := e.followTraces(t.Context(), &erasure.Request{Customer: "c-7", Stand: "NAME"}, nil,
+		func(r *erasure.Request) error {
+			if erased = append(erased, r.Traces.Names); len(erased) == 1 {
+				e.produce(t, topic, order("o-2", "c-7", "new"))
+			}
+			e.produce(t, topic, order("o-1", "NAME", ""), order("o-2", "NAME", ""), order("o-3", "c-8", "other"))
+			return nil
+		})
+	if err != nil || len(erased) != 2 {
+		t.Fatalf("erased %v: %v", erased, err)
+	}
+	if names := r.Traces.Names; len(names) != 2 || names["card:new"] == "" || names["card:old"] != erased[0]["card:old"] {
+		t.Errorf("erased %v, want both cards, and the same name for the old one", erased)
+	}
+}
+
 func TestErasureByEmailWaitsForItsCustomerIDs(t *testing.T) {
 	e, topic := start(t, topology.TableOrders, 1)
 	payment := func(id, customer, email, card string) *kgo.Record {
