@@ -37,7 +37,8 @@ func NewVerdicts(c *core.Server) *Verdicts {
 			MayLackAlerts: tables.Alerts.MayLack, Lists: c.Lists, Within: cfg.Verdicts.Within,
 			Listed: c.Lists.Lookup, Skipped: tables.HasSkipped, LacksRefused: tables.LacksRefused}
 		v.recorder = push.NewRecorder(push.RecorderConfig{Kafka: cfg.Kafka, Views: tables, Judge: v.Judge,
-			Leads: func() bool { return v.leads() }, Topic: cfg.Names().In(topology.Forwarded), Logger: c.Logger})
+			Leads: func() bool { return v.leads() }, Topic: cfg.Names().In(topology.Forwarded), Logger: c.Logger,
+			Attacked: c.Hurry.Watch}) // unwatched, `weir up` commits so seldom that a status takes four seconds
 	}
 	routes := &verdict.Routes{Server: c.Routes, Verdicts: v.Judge, Stream: v.Stream,
 		AwaitOrder: v.Stream.AwaitOrder}

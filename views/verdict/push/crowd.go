@@ -126,7 +126,11 @@ func (t *recording) expandGrown(entity string, newsAt time.Time) error {
 	if err != nil {
 		return err
 	}
-	for _, id := range changedHits(t.crowd.remember(entity, row, time.Now()), row) {
+	ids := changedHits(t.crowd.remember(entity, row, time.Now()), row)
+	if len(ids) > 0 && t.cfg.Attacked != nil {
+		t.cfg.Attacked()
+	}
+	for _, id := range ids {
 		t.crowd.members.add(id)
 		t.add(t.crowd.waiting, newsAt, id)
 		t.add(t.causes, newsAt, id)

@@ -71,9 +71,13 @@ func TestALateHitOnALargeAlertReachesItsOrder(t *testing.T) {
 		s := newRecordedShop(t)
 		s.sendRing(0, largeAlert+1)
 		s.record()
+		isAttacked := false
+		s.r.cfg.Attacked = func() { isAttacked = true }
 		s.sendRing(largeAlert+1, largeAlert+2)
 		clear(s.changed) // its row was looked at before the hit came
-		s.record()
+		if s.record(); !isAttacked {
+			t.Error("the attack wasn't reported")
+		}
 		s.expectStatus(fmt.Sprint("r", largeAlert+1), risk.Held)
 	})
 }

@@ -38,6 +38,8 @@ type RecorderConfig struct {
 	// Leads reports whether this view server is elected. Two leaders at once do no harm, unless their settings differ.
 	Leads  func() bool
 	Logger *slog.Logger
+	// Attacked, if set, is called whenever a large alert has grown. It must not block.
+	Attacked func()
 }
 
 // Recorder writes each change of an order's risk status into the order's row. The rows are its only lasting state.
