@@ -6,10 +6,20 @@ import (
 )
 
 // In a burst, nearly every event matches, and nearly every finding would cite MaxCited events. But an alert shows only
-// its first and last match, and the reason for its best one. So when a window has more events than the feature's cap,
+// its first and last match, and the reason for its best one. So when a window has more events than abridgedAbove,
 // the finding is abridged: it cites only the newest event, and isn't resent if a late event changes its numbers but not
 // its score. completeEdges then sends full versions of the findings that an alert might show.
 const fewCited = 1
+
+// abridgedAbove returns how many events of a series a part's window can have before its findings are abridged. That is
+// the series' cap where an alert may come to show a finding that completeEdges can't complete: other parts of the
+// clause decide where the alert begins and ends, or the rule forbids judging an event again.
+func abridgedAbove(p *rule.Part, of *series) int64 {
+	if p.Of > 1 || p.Rule.Late == rule.CountOnly {
+		return int64(max(of.cap, MaxCited))
+	}
+	return MaxCited
+}
 
 // standing is the encoding of Gate.Raised: 0 if there is no active finding, and otherwise 1 + its score, with the
 // abridged bit set if needed. Older versions wrote 1 for every finding, and only check for 0.

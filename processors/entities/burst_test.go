@@ -107,7 +107,7 @@ func TestSlidingWindowsIncludeBuckets(t *testing.T) {
 func TestAlertsOnABurstShowFullExplanations(t *testing.T) {
 	const cooldown = 2 * time.Second
 	plan := everything()
-	plan.Series[0].Cap = MaxCited // nothing is folded, because there is no watermark
+	plan.Series[0].Cap = 2000 // findings are abridged long before the cap
 	plan.Readings = []rule.Reading{{Series: 0, Agg: rule.Mean, Window: time.Minute, Result: rule.Money}}
 	j := &testJudge{parts: map[uint32]*rule.Part{1: {ID: 1, Of: 1, Kind: plan.Kind, Readings: []int{0},
 		Rule: &rule.Rule{ID: "r", State: rule.Live, Late: rule.Revise, Cooldown: cooldown}}}}

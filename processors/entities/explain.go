@@ -94,16 +94,26 @@ func (x *index) cite(r *rule.Reading, m *moment, row []byte, total int64, limit 
 		chosen = p.newest(p.decisive(chosen[:0]), limit)
 	}
 	slices.Sort(chosen)
-	var places []*table.Place
+	places := slices.Grow([]*table.Place(nil), len(chosen))
 	for _, i := range chosen {
-		at := &x.refs[p.entries[i].obs]
-		place, err := place(row[at.off : at.off+at.size])
+		place, err := x.placeOf(p.entries[i].obs, row)
 		if err != nil {
 			return nil, 0, fmt.Errorf("%w: %w", errRow, err)
 		}
 		places = append(places, place)
 	}
 	return places, total, nil
+}
+
+// placeOf returns the place of an observation. The findings of a step cite mostly the same ones, and share them.
+func (x *index) placeOf(obs int32, row []byte) (_ *table.Place, err error) {
+	if len(x.places) == 0 {
+		x.places = slices.Grow(x.places, len(x.refs))[:len(x.refs)]
+	}
+	if at := &x.refs[obs]; x.places[obs] == nil {
+		x.places[obs], err = place(row[at.off : at.off+at.size])
+	}
+	return x.places[obs], err
 }
 
 // newest appends the indexes of the window's other entries to chosen, newest first, until it has limit of them.

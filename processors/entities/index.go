@@ -30,13 +30,17 @@ type index struct {
 	hashes []uint64
 	slides map[slideKey]*slide
 	inside []int // indexes of the buckets in the window that is being read
+
+	places []*table.Place // by observation; empty until one is cited
 }
 
 // build indexes the observations from the first one on that a window of the earliest judged observation can reach.
 func (x *index) build(s *scratch, row []byte, earliest int64, since []int64) {
 	h := &s.shape
 	x.shape, x.refs, x.since = h, s.refs, since
-	clear(x.slides)
+	x.releaseSlides()
+	clear(x.places)
+	x.places = x.places[:0]
 	n := len(h.series)
 	x.lists = slices.Grow(x.lists[:0], n)[:n]
 	x.folds = slices.Grow(x.folds[:0], n)[:n]

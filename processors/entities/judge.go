@@ -226,7 +226,7 @@ func (s *scratch) ask(j judge, q *question, m *moment, was standing, in *Input, 
 	}
 	score, _ := j.score(p, &s.evidence, q.score)
 	now, cited := standingOf(score), MaxCited
-	if s.overCap && q.about != table.AboutOrder {
+	if s.isBurst && q.about != table.AboutOrder {
 		now, cited, s.firstAbridged = now|abridged, fewCited, min(s.firstAbridged, int(m.obs))
 		if now == was|abridged {
 			return now, nil
@@ -332,7 +332,7 @@ func (s *scratch) readings(p *rule.Part, m *moment) bool {
 	if len(s.memo) < len(all) {
 		s.memo = slices.Grow(s.memo, len(all)-len(s.memo))[:len(all)]
 	}
-	s.values, s.overCap = s.values[:0], false
+	s.values, s.isBurst = s.values[:0], false
 	for _, i := range p.Readings {
 		x := &s.memo[i]
 		if x.moment != s.moment {
@@ -344,7 +344,7 @@ func (s *scratch) readings(p *rule.Part, m *moment) bool {
 			return false
 		}
 		s.values = append(s.values, x.value)
-		s.overCap = s.overCap || x.entries > int64(max(s.shape.series[all[i].Series].cap, MaxCited))
+		s.isBurst = s.isBurst || x.entries > abridgedAbove(p, &s.shape.series[all[i].Series])
 	}
 	return true
 }

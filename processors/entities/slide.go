@@ -2,6 +2,7 @@ package entities
 
 import (
 	"slices"
+	"sync"
 
 	"weir/topology/metric/sketch"
 	"weir/topology/rule"
@@ -30,10 +31,28 @@ type slide struct {
 	sorted []float64      // for Percentile
 	counts map[uint64]int // for Distinct without buckets: number of entries per value
 
+	hasCounts bool // counts is up to date
+
 	// union is for Distinct with buckets. Values can't be removed from a sketch, so it is rebuilt whenever an entry or
 	// bucket leaves the window.
 	union   *sketch.Counter
 	buckets []int // indexes of the buckets in union
+}
+
+// spareSlides has the memory of earlier steps' windows, which is as large as the entity's row.
+var spareSlides = sync.Pool{New: func() any { return &slide{counts: map[uint64]int{}} }}
+
+func (x *index) releaseSlides() {
+	for _, w := range x.slides {
+		spareSlides.Put(w)
+	}
+	clear(x.slides)
+}
+
+// restart empties the window, and moves it to an entry.
+func (w *slide) restart(at int) {
+	clear(w.counts)
+	*w = slide{begin: at, end: at, older: w.older[:0], sorted: w.sorted[:0], counts: w.counts}
 }
 
 // slide moves the reading's window to p, and returns it.
@@ -43,12 +62,16 @@ func (x *index) slide(p *span) *slide {
 		key.currency = p.currency
 	}
 	w, end := x.slides[key], p.begin+len(p.entries)
-	if w == nil || p.begin < w.begin || p.begin > w.end || end < w.end {
+	switch {
+	case w == nil:
 		if x.slides == nil {
 			x.slides = map[slideKey]*slide{}
 		}
-		w = &slide{begin: p.begin, end: p.begin}
+		w = spareSlides.Get().(*slide)
 		x.slides[key] = w
+		w.restart(p.begin)
+	case p.begin < w.begin || p.begin > w.end || end < w.end:
+		w.restart(p.begin)
 	}
 	list := x.lists[p.r.Series]
 	left, entered := list[w.begin:p.begin], list[w.end:end]
@@ -144,7 +167,7 @@ func (w *slide) moveDistinct(p *span, left, entered []entry) {
 		if w.union != nil {
 			w.union.Add(mix(p.s, e.bits))
 		}
-		if w.counts != nil {
+		if w.hasCounts {
 			w.counts[same(p.s, e.bits)]++
 		}
 	}
@@ -153,8 +176,8 @@ func (w *slide) moveDistinct(p *span, left, entered []entry) {
 // distinct counts the distinct values in the window's entries and in the given buckets of its series.
 func (w *slide) distinct(p *span, buckets []int) (n float64, known bool) {
 	if len(buckets) == 0 {
-		if w.counts == nil {
-			w.counts = map[uint64]int{}
+		if !w.hasCounts {
+			w.hasCounts = true
 			for e := range p.taken(p.entries) {
 				w.counts[same(p.s, e.bits)]++
 			}

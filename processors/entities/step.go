@@ -94,7 +94,7 @@ type scratch struct {
 	skipped  []skip
 	replaced []replaced // sorted by (at, hash) once the record is inserted
 
-	overCap       bool // a window that readings has just read has more entries than its series' cap
+	isBurst       bool // a window that readings has just read has more entries than abridgedAbove
 	firstAbridged int  // index in refs; len(refs) if the step has abridged nothing
 }
 
