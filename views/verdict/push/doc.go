@@ -15,7 +15,11 @@
 //	webhook.go      the targets: a signed webhook, shopify.go with shopify_holds.go, woocommerce.go
 //	shopify_admin.go  Shopify's access tokens and rate limit, which the poller of a store uses too
 //	reach.go        which targets would hold an order, and which orders a store holds
-//	recorder.go     writes risk statuses into the orders' own rows, in every shop; recording.go: which orders it judges
+//	recorder.go     writes risk statuses into the orders' own rows, in every shop
+//	recording.go    the queues of one leader's term
+//	collect.go      turns changed alerts, entries and answers into work
+//	screen.go       picks the orders that are worth a verdict, among changed ones or in a scan
+//	rounds.go       works through the queues
 //	statuses.go     turns a verdict into the change that a row lacks
 //	schedule.go     passes its verdicts to the reconcilers
 //	alerted.go      the entities that have alerts

@@ -178,36 +178,6 @@ func (r *Recorder) serve(ctx context.Context) error {
 	})
 }
 
-// run works in rounds until the term ends.
-func (t *recording) run(ctx context.Context) {
-	budget := t.cfg.Views.Derived.Budget
-	goesOn := func() bool { return t.cfg.Leads() == t.isElected && (t.isElected || t.isFollowed()) }
-	var routineAt time.Time
-	for pause := time.Duration(0); retry.Pause(ctx, pause) && goesOn(); pause = tickEvery {
-		began := time.Now()
-		t.noteDelay(began)
-		if !t.collect(began) || !t.hasWork() {
-			continue
-		}
-		t.warn(t.handleNews())
-		budget.Spend(time.Since(began)) // other tasks rest for it
-		t.flush(ctx)
-		if began = time.Now(); began.After(routineAt) || t.hurries {
-			t.warn(t.handleRoutine(ctx))
-			routineAt = time.Now().Add(budget.Spend(time.Since(began)))
-			t.flush(ctx)
-		}
-	}
-}
-
-// flush sends the batch, if this server may store statuses. Its orders stay pending until their rows have the change.
-func (t *recording) flush(ctx context.Context) {
-	if len(t.batch) > 0 && t.isElected && t.isReady() {
-		t.warn(t.send(ctx, t.batch))
-	}
-	t.batch = nil
-}
-
 // viewTables implements recordedTables.
 type viewTables struct {
 	*views.Orders
