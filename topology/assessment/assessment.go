@@ -90,6 +90,7 @@ type Asked struct {
 	Amount   string   `json:"amount,omitempty" doc:"in minor units"`
 	Currency string   `json:"currency,omitempty"`
 	Entities []string `json:"entities,omitempty" doc:"the customer, card, IP address and others, as kind:id"`
+	Groups   []string `json:"groups,omitempty" doc:"the card's BIN and the email domain, as kind:value"`
 	Events   []Event  `json:"events"`
 	Hash     string   `json:"hash" doc:"of the request, to detect a reused Idempotency-Key"`
 }

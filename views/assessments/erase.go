@@ -25,7 +25,7 @@ func Erase(r *erasure.Request, record *kgo.Record) *kgo.Record {
 	}
 	// Remove every entity, even from the request of somebody else who had the customer's card. Nothing is then left
 	// for a later erasure, and the record can be final. A hash of the request or an alert's id would confirm a guess.
-	a.Asked.Entities, a.Asked.Hash = nil, ""
+	a.Asked.Entities, a.Asked.Groups, a.Asked.Hash = nil, nil, ""
 	for _, reasons := range [][]assessment.Reason{a.Reasons, a.Shadow} {
 		for i := range reasons {
 			reasons[i].Entity, reasons[i].Alert, reasons[i].Observed = "", "", nil

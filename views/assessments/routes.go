@@ -32,7 +32,7 @@ var masks = []route.Mask{
 	route.Edits("Condition Observed Threshold Model", maskValue),
 	route.Shows[assessment.ModelScore]("Name"),
 	route.Shows[assessment.Record]("HeldOut"),
-	route.Edits("By Amount Currency Entities", maskAsked),
+	route.Edits("By Amount Currency Entities Groups", maskAsked),
 	route.Impersonal[assessment.Event](),
 	route.Impersonal[assessment.Comparison](),
 	route.Shows[List](""),
@@ -139,11 +139,14 @@ func (s *Routes) summarizeAssessments(_ context.Context, in *assessmentSummaryIn
 }
 
 func maskAsked(m *personal.Mask, a *assessment.Asked) {
-	entities := make([]string, len(a.Entities))
-	for i, entity := range a.Entities {
-		entities[i] = m.Field("entity", entity)
+	mask := func(entities []string) []string {
+		masked := make([]string, len(entities))
+		for i, entity := range entities {
+			masked[i] = m.Field("entity", entity)
+		}
+		return masked
 	}
-	a.Entities = entities
+	a.Entities, a.Groups = mask(a.Entities), mask(a.Groups)
 }
 
 // maskValue masks both sides of a comparison that reads personal data.

@@ -240,7 +240,7 @@ func (s *Service) answer(r *Request, q *question, id, hash string, now time.Time
 	a.TookUS = took.Microseconds()
 	if !r.DryRun {
 		asked := q.summary(r.Send)
-		asked.By, asked.Hash, asked.Entities = r.By, hash, found.Entities
+		asked.By, asked.Hash, asked.Entities, asked.Groups = r.By, hash, found.Entities, found.Groups
 		record := &assessment.Record{Assessment: a, Asked: asked}
 		s.c.Holdout.Apply(s.c.Rules.Load(), record)
 		a = record.Assessment

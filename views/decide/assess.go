@@ -55,6 +55,7 @@ type Result struct {
 	Shadow   []assessment.Reason
 	Models   []assessment.ModelScore
 	Entities []string // the customer, card, IP address and others, as kind:id
+	Groups   []string // see lists.AppendGroups
 	Recent   int      // earlier requests that were counted before their events, for the entity with the most
 	NoOrder  bool     // the request has only a payment, and its order is unknown
 	Shared   []byte   // for Recent.Add on other servers; nil in a dry run
@@ -253,7 +254,11 @@ const minBurst = 32
 func (w *work) addListed() {
 	ip, orderIP := w.row.ClientOf(w.payment).GetIp(), w.row.Client.GetIp()
 	entities := append(slices.Clip(w.result.Entities), table.OrderEntity(rule.EntityID(w.orderID)))
-	reasons := w.rows.Listed(lists.AppendGroups(entities, w.row, w.payment), cmp.Or(ip, orderIP), w.req.Now)
+	values := lists.AppendGroups(entities, w.row, w.payment)
+	if len(values) > len(entities) {
+		w.result.Groups = values[len(entities):]
+	}
+	reasons := w.rows.Listed(values, cmp.Or(ip, orderIP), w.req.Now)
 	if ip != "" && orderIP != "" && ip != orderIP {
 		reasons = append(reasons, w.rows.Listed(nil, orderIP, w.req.Now)...)
 	}

@@ -89,10 +89,10 @@ func (r *reader) listed(o *order, now time.Time) (reasons []reason) {
 	return reasons
 }
 
-// listable returns the values of an answer that a list may have. A BIN, domain or private address isn't among its
-// entities, and is known only from an entry that matched.
+// listable returns the values of an answer that a list may have. Some are known only from an entry that matched: a
+// narrow IPv6 range, or a BIN or domain in an earlier release's record.
 func listable(rec *assessment.Record) []string {
-	values := slices.Clone(rec.Asked.Entities)
+	values := slices.Concat(rec.Asked.Entities, rec.Asked.Groups)
 	for _, given := range rec.Reasons {
 		if given.Source == assessment.FromList && given.Entity != "" && !slices.Contains(values, given.Entity) {
 			values = append(values, given.Entity)
