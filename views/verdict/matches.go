@@ -61,11 +61,7 @@ func (o *order) possibleHits(a *table.Alert) []*table.HitRef {
 	if len(a.HitsKept) < manyHits {
 		return a.HitsKept
 	}
-	firstMs := o.row.Entries[0].AtMs
-	for _, e := range slices.Concat(o.row.Entries, o.row.Labels) {
-		firstMs = min(firstMs, e.AtMs)
-	}
-	return a.HitsKept[sort.Search(len(a.HitsKept), func(i int) bool { return a.HitsKept[i].AtMs >= firstMs }):]
+	return a.HitsKept[sort.Search(len(a.HitsKept), func(i int) bool { return a.HitsKept[i].AtMs >= o.firstMs }):]
 }
 
 // trimmedFrom returns an event of the order whose hit an alert may have trimmed, or nil.

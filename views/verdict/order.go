@@ -2,6 +2,7 @@ package verdict
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"strings"
 
@@ -62,18 +63,22 @@ type order struct {
 	row        *table.Order // has at least one entry
 	entities   []string
 	entitiesOf map[*table.Entry][]string
+	firstMs    int64 // of its earliest event or label
 
 	cleared    *decide.Cleared // see isExcused
 	hasCleared bool
 }
 
 func newOrder(set *rule.Set, id string, row *table.Order) *order {
-	o := &order{id: id, row: row, entities: []string{table.OrderEntity(id)},
+	o := &order{id: id, row: row, entities: []string{table.OrderEntity(id)}, firstMs: math.MaxInt64,
 		entitiesOf: make(map[*table.Entry][]string, len(row.Entries))}
 	for _, e := range row.Entries {
 		facts := rule.Facts{Type: event.Type(e.Type), At: event.UnixMilli(e.AtMs), OrderID: id, Order: row, Entry: e}
 		o.entitiesOf[e] = set.Entities(nil, &facts)
-		o.entities = append(o.entities, o.entitiesOf[e]...)
+		o.entities, o.firstMs = append(o.entities, o.entitiesOf[e]...), min(o.firstMs, e.AtMs)
+	}
+	for _, l := range row.Labels {
+		o.firstMs = min(o.firstMs, l.AtMs)
 	}
 	for _, raised := range row.Raised {
 		o.entities = append(o.entities, raised.Entity)
