@@ -2,6 +2,7 @@ package verdict
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"sort"
 	"time"
@@ -147,14 +148,21 @@ func (s *standing) canKeep(x dated) bool {
 }
 
 // actsOn reports whether rules and lists can still raise an order's status. Analysts can do so until it ships.
-func (j *Judge) actsOn(o *order, nowMs int64) bool {
-	// Many shops report no parcels, so an old order has probably left.
-	isOld := j.Within > 0 && nowMs > max(o.checkoutMs(), o.row.Terms.GetShipByMs())+j.Within.Milliseconds()
-	if j.Observe || isOld || o.row.Entries[0].Imported || orders.IsErased(o.row) {
-		return false
+func (j *Judge) actsOn(o *order, nowMs int64) bool { return nowMs <= j.actsUntilMs(o) }
+
+// actsUntilMs returns the last time at which actsOn is true, unless the row changes.
+func (j *Judge) actsUntilMs(o *order) int64 {
+	if j.Observe || o.row.Entries[0].Imported || orders.IsErased(o.row) {
+		return math.MinInt64
 	}
-	endedMs := o.endedMs()
-	return endedMs == 0 || nowMs <= endedMs+recordWithin.Milliseconds()
+	untilMs := int64(math.MaxInt64)
+	if j.Within > 0 { // many shops report no parcels, so an old order has probably left
+		untilMs = max(o.checkoutMs(), o.row.Terms.GetShipByMs()) + j.Within.Milliseconds()
+	}
+	if endedMs := o.endedMs(); endedMs != 0 {
+		return min(untilMs, endedMs+recordWithin.Milliseconds())
+	}
+	return untilMs
 }
 
 // mayEase reports whether a recorded status may follow its reasons, now that they are weaker.

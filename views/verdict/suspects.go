@@ -1,6 +1,7 @@
 package verdict
 
 import (
+	"math"
 	"slices"
 	"time"
 
@@ -33,6 +34,25 @@ func (j *Judge) MayChangeStatus(id string, row *table.Order, hasAlerts func(enti
 		j.hasLists() && j.isListed(row, entities, now) || j.AnswersMayCount(id, now)
 }
 
+// ListsCountUntil returns until when a list entry for one of an order's values can change its risk status, in Unix
+// milliseconds. That holds as long as the row, which may be nil, stays the same.
+func (j *Judge) ListsCountUntil(row *table.Order) int64 {
+	o := &order{row: row}
+	switch {
+	case len(row.GetEntries()) == 0 || o.isStoppedAsFraud():
+		return 0
+	case len(row.Statuses) > 0: // an entry, or its removal, can ease a status at any age
+		return math.MaxInt64
+	}
+	return j.actsUntilMs(o)
+}
+
+// isStoppedAsFraud reports whether an analyst has marked an order as fraud before it left, which overrules the lists.
+func (o *order) isStoppedAsFraud() bool {
+	return len(o.row.Labels) > 0 && o.leftMs() == 0 && outcome.ReleasedAt(o.row) == 0 &&
+		slices.ContainsFunc(o.reports(nil), func(x reason) bool { return isDecision(x.Reason) })
+}
+
 // AnswersMayCount reports whether an order's answers at checkout could give it a reason.
 func (j *Judge) AnswersMayCount(id string, now time.Time) bool {
 	if j.Answers == nil {
@@ -40,7 +60,7 @@ func (j *Judge) AnswersMayCount(id string, now time.Time) bool {
 	}
 	answers, complete := j.Answers(id)
 	return !complete || slices.ContainsFunc(answers, func(a assessment.Record) bool {
-		return len(a.Reasons) > 0 || j.hasLists() && len(j.Listed(a.Asked.Entities, "", now)) > 0
+		return len(a.Reasons) > 0 || j.hasLists() && len(j.Listed(listable(&a), "", now)) > 0
 	})
 }
 

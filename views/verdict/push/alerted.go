@@ -17,8 +17,9 @@ const largeAlert = 50
 // alerted is the set of entities that have fraud alerts. The zero value is empty and safe for concurrent use.
 type alerted struct {
 	mu sync.RWMutex
-	// sums has a checksum of each entity's alerts, without their hits, by the entity's hash. It is odd if one is large.
-	sums map[uint64]uint64
+	// sums has a checksum of each entity's alerts, without their hits, by the entity's hash.
+	sums    map[uint64]uint64
+	isLarge map[uint64]bool // by the same hash; only the entities with a large alert
 	// large has the entities with a large alert that changed last, oldest first.
 	large []string
 }
@@ -39,32 +40,33 @@ func (s *alerted) put(entity string, c *table.Case) (hasAny, hasChanged bool) {
 			sum += xxhash.Sum64String(a.Id+a.Status) + uint64(a.Score)
 		}
 	}
-	if sum <<= 1; hasLargeAlert(c) {
-		sum++
-	}
-	key := xxhash.Sum64String(entity)
+	key, isLarge := xxhash.Sum64String(entity), hasLargeAlert(c)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.sums == nil {
-		s.sums = map[uint64]uint64{}
+		s.sums, s.isLarge = map[uint64]uint64{}, map[uint64]bool{}
 	}
-	before := s.sums[key]
-	if isLarge(before) {
+	before, wasLarge := s.sums[key], s.isLarge[key]
+	if wasLarge {
+		delete(s.isLarge, key)
 		s.large = slices.DeleteFunc(s.large, func(other string) bool { return other == entity })
 	}
-	if isLarge(sum) {
+	if isLarge {
+		s.isLarge[key] = true
 		s.large = append(s.large[max(0, len(s.large)+1-maxFormerRows):], strings.Clone(entity))
 	}
 	if s.sums[key] = sum; sum == 0 {
 		delete(s.sums, key)
 	}
-	return sum != 0, sum != before
+	return sum != 0, sum != before || isLarge != wasLarge
 }
 
-func (s *alerted) sumOf(entity string) uint64 {
+// has reports whether an entity has alerts, and whether one of them is large.
+func (s *alerted) has(entity string) (hasAny, isLarge bool) {
+	key := xxhash.Sum64String(entity)
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	return s.sums[xxhash.Sum64String(entity)]
+	return s.sums[key] != 0, s.isLarge[key]
 }
 
 // largeOnes returns some entities with a large alert.
@@ -73,6 +75,3 @@ func (s *alerted) largeOnes() []string {
 	defer s.mu.RUnlock()
 	return slices.Clone(s.large)
 }
-
-// isLarge reports whether a checksum is that of an entity with a large alert.
-func isLarge(sum uint64) bool { return sum%2 == 1 }

@@ -2,11 +2,15 @@ package push
 
 import (
 	"cmp"
+	"errors"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 
 	"weir/internal/figures/derived"
 	"weir/internal/fraud/marks"
+	"weir/topology/lists"
 	"weir/views"
 )
 
@@ -31,7 +35,8 @@ func (t *recording) newsTime(lookedAt time.Time, alerts bool) time.Time {
 func (t *recording) collect(now time.Time) bool {
 	since := t.collectedAt
 	t.collectedAt = now
-	t.add(t.answers, since, t.take(&t.answered)...)
+	t.tidy(now)
+	t.collectAnswers(since)
 	t.collectEntries(since)
 	t.collectAlerts(since)
 	for id, p := range t.pending {
@@ -49,7 +54,7 @@ func (t *recording) collect(now time.Time) bool {
 		t.hurries, t.cursor, t.nextScanNewsAt = true, derived.Key{}, cmp.Or(t.scanNewsAt, t.nextScanNewsAt)
 	}
 	if mustScan || t.needsScan && !t.isScanning && !now.Before(t.scanAt) && !t.tables.hasBacklog() {
-		t.needsScan, t.isScanning, t.scannedFor = false, true, 0
+		t.needsScan, t.isScanning, t.scannedFor, t.candidates.isPartial = false, true, 0, false
 		t.scanNewsAt, t.nextScanNewsAt = t.nextScanNewsAt, time.Time{}
 	}
 	hasChanged := t.tables.HasAny()
@@ -59,8 +64,35 @@ func (t *recording) collect(now time.Time) bool {
 	return hasChanged || t.isScanning || t.hasNews() || t.hasRoutine()
 }
 
+// tidy drops what a long term would otherwise pile up.
+func (t *recording) tidy(now time.Time) {
+	if now.Sub(t.tidiedAt) < tidyEvery {
+		return
+	}
+	t.tidiedAt = now
+	t.crowd.disperse(append(t.news(), t.routine))
+	t.addUnread(time.Time{}, t.candidates.expire(now))
+}
+
+// addUnread queues orders for reading. If they are many, they let other orders go first.
+func (t *recording) addUnread(newsAt time.Time, ids []string) {
+	t.crowd.join(ids)
+	t.add(t.unread, newsAt, ids...)
+}
+
+func (t *recording) collectAnswers(since time.Time) {
+	t.add(t.answers, since, t.take(&t.answered)...)
+	if len(t.unanswered) == 0 || !t.hasAllAnswers() {
+		return
+	}
+	if t.hasRoom(len(t.unanswered)) {
+		t.add(t.answers, since, slices.Collect(maps.Keys(t.unanswered))...)
+	}
+	t.unanswered = queue{}
+}
+
 // collectEntries turns changed list entries into work. An entity's row has only the orders that some feature needs, so
-// the finder has to name the others, or else a scan.
+// the finder has to name the others, or else the candidates.
 func (t *recording) collectEntries(since time.Time) {
 	for _, entity := range t.take(&t.listed) {
 		_, isSpare := marks.SparedOrder(entity)
@@ -72,17 +104,17 @@ func (t *recording) collectEntries(since time.Time) {
 		switch kind, value, _ := strings.Cut(entity, ":"); {
 		case kind == "order":
 			t.add(t.urgent, since, value)
-		case kind == "text": // only rules' conditions read it
-		case isLinked(entity) && (kind != "email" || !t.hasPlainEmails):
-			t.finder.ask(entity, since)
-		default:
-			t.requestScan()
+		case kind == "text" || !slices.Contains(lists.Kinds(), kind): // verdicts don't read it
+		case !isLinked(entity) || kind == "email" && t.candidates.hasPlainEmails || !t.finder.ask(entity, since):
+			t.add(t.unlinked, since, entity)
 		}
 	}
 	for _, found := range t.finder.take() {
-		t.crowd.join(found.ids)
-		if t.add(t.unread, found.newsAt, found.ids...); !found.isComplete {
-			t.needsScan, t.nextScanNewsAt = true, cmp.Or(t.nextScanNewsAt, found.newsAt)
+		t.addUnread(found.newsAt, found.ids)
+		// Waiting for the index is cheaper than the scan that partial candidates need.
+		waits := t.candidates.isPartial && errors.Is(found.err, errIndexBehind) && time.Since(found.newsAt) < findWithin
+		if found.err != nil && !(waits && t.finder.ask(found.entity, found.newsAt)) {
+			t.add(t.unlinked, found.newsAt, found.entity)
 		}
 	}
 }

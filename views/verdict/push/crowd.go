@@ -51,6 +51,22 @@ func (c *crowd) join(ids []string) {
 	}
 }
 
+// disperse forgets the members that are neither doubtful nor in a queue, so that the filter doesn't fill up.
+func (c *crowd) disperse(queues []queue) {
+	kept := slices.Collect(maps.Keys(c.doubtful))
+	for _, q := range queues {
+		for id := range q {
+			if c.members.mayHave(id) {
+				kept = append(kept, id)
+			}
+		}
+	}
+	clear(c.members[:])
+	for _, id := range kept {
+		c.members.add(id)
+	}
+}
+
 // remember stores an entity's row in the place of the former one, which it returns. That is nil if it isn't known.
 func (c *crowd) remember(entity string, row *table.Case, now time.Time) *table.Case {
 	before, isKnown := c.former[entity]
@@ -148,8 +164,8 @@ func (t *recording) expandDecided(entity string, newsAt time.Time) error {
 		t.crowd.remember(entity, row, time.Now())
 	}
 	isTrimmed := func(a *table.Alert) bool { return isFraudAlert(a) && a.Hits > int64(len(a.HitsKept)) }
-	if slices.ContainsFunc(row.GetAlerts(), isTrimmed) && isLinked(entity) {
-		t.finder.ask(entity, newsAt)
+	if slices.ContainsFunc(row.GetAlerts(), isTrimmed) && isLinked(entity) && !t.finder.ask(entity, newsAt) {
+		t.requestScan()
 	}
 	return t.expandBy(t.cfg.Judge.Affected)(entity, newsAt)
 }

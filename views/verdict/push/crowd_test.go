@@ -66,6 +66,22 @@ func TestOtherOrdersDoNotWaitBehindARing(t *testing.T) {
 	})
 }
 
+func TestACrowdIsForgottenAfterItsAttack(t *testing.T) {
+	tier.Bubble(t, func(t *testing.T) {
+		s := newRecordedShop(t)
+		s.sendRing(0, largeAlert+1)
+		s.record()
+		wasMember := s.r.crowd.members.mayHave("r7")
+		time.Sleep(tidyEvery)
+		if s.record(); !wasMember || s.r.crowd.members.mayHave("r7") {
+			t.Errorf("a member during the attack: %t; afterwards: %t", wasMember, s.r.crowd.members.mayHave("r7"))
+		}
+		s.sendRing(largeAlert+1, largeAlert+2)
+		s.record()
+		s.expectStatus(fmt.Sprint("r", largeAlert+1), risk.Held)
+	})
+}
+
 func TestALateHitOnALargeAlertReachesItsOrder(t *testing.T) {
 	tier.Bubble(t, func(t *testing.T) {
 		s := newRecordedShop(t)

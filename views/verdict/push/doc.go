@@ -24,7 +24,8 @@
 //	schedule.go     passes its verdicts to the reconcilers
 //	alerted.go      the entities that have alerts
 //	crowd.go        the orders of large alerts, which cost the same at any number, and wait for all others
-//	finder.go       the orders of a listed entity
+//	finder.go       the orders of a listed entity, from the index of links
+//	candidates.go   the same from memory, for what that index lacks; codes.go: values as numbers
 //	delay.go        how long statuses take, and whether they fall behind
 //	probe.go        the same for a server that isn't the leader
 //	stats.go        Prometheus

@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	findWithin = 30 * time.Second // for the index to catch up; a scan of all orders follows otherwise
+	findWithin = 30 * time.Second // for the index to catch up
 	maxFound   = maxRecorded / 2  // orders of one entity
 )
 
@@ -41,25 +41,25 @@ type finder struct {
 	asked   queue
 	results []finding
 	size    int // of the results, in orders
-
-	behindSince time.Time
 }
 
-// finding is the orders of one entity. If they aren't complete, only a scan finds the others.
+// finding is the orders of one entity. After an error, some may be missing.
 type finding struct {
-	ids        []string
-	newsAt     time.Time
-	isComplete bool
+	entity string
+	ids    []string
+	newsAt time.Time
+	err    error
 }
 
-func (f *finder) ask(entity string, newsAt time.Time) {
+// ask queues an entity, and reports whether there was room.
+func (f *finder) ask(entity string, newsAt time.Time) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if len(f.asked) < maxRecorded {
-		f.asked[entity] = cmp.Or(f.asked[entity], newsAt)
-	} else if len(f.results) == 0 || f.results[len(f.results)-1].isComplete {
-		f.results = append(f.results, finding{newsAt: newsAt})
+	if len(f.asked) >= maxRecorded {
+		return false
 	}
+	f.asked[entity] = cmp.Or(f.asked[entity], newsAt)
+	return true
 }
 
 // take returns what was found since the last call.
@@ -70,7 +70,7 @@ func (f *finder) take() (results []finding) {
 	return results
 }
 
-// find looks up the entities that were asked for. It leaves them for the next call while the index is behind.
+// find looks up the entities that were asked for.
 func (f *finder) find(ctx context.Context) {
 	f.mu.Lock()
 	asked := f.asked
@@ -82,28 +82,17 @@ func (f *finder) find(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, findWithin)
 	defer cancel()
 	ordersOf, failure := f.open(ctx)
-	if failure == nil || f.behindSince.IsZero() {
-		f.behindSince = time.Now()
-	}
-	waits := errors.Is(failure, errIndexBehind) && time.Since(f.behindSince) < findWithin
 	for entity, newsAt := range asked {
 		var ids []string
-		switch {
-		case waits:
-			f.ask(entity, newsAt)
-			continue
-		case failure == nil:
+		if failure == nil {
 			ids, failure = ordersOf(entity)
 		}
 		f.mu.Lock()
 		if f.size += len(ids); f.size > maxRecorded {
 			ids, failure = nil, errNotIndexed
 		}
-		f.results = append(f.results, finding{ids, newsAt, failure == nil})
+		f.results = append(f.results, finding{entity, ids, newsAt, failure})
 		f.mu.Unlock()
-	}
-	if !waits {
-		f.behindSince = time.Time{}
 	}
 }
 

@@ -45,27 +45,57 @@ func TestAListEntryReadsOnlyItsOwnOrders(t *testing.T) {
 	})
 }
 
-func TestAnEntryFindsOrdersThatTheIndexLacks(t *testing.T) {
+func TestAnEntryAndItsRemovalReadOnlyItsOwnOrdersWithoutTheIndex(t *testing.T) {
+	hashed := "email:" + event.HashEmail("ann@example.com")
 	for name, c := range map[string]struct {
-		order, entity string
-		failure       error
+		order, card, answer, entity string
+		failure                     error
 	}{
-		"a plain address for its hash": {"email_hash=ann@example.com", "email:" + event.HashEmail("ann@example.com"), nil},
-		"the index stays behind":       {"customer=ann", "customer:ann", errIndexBehind},
-		"the index fails":              {"customer=ann", "customer:ann", context.DeadlineExceeded},
+		"BIN":                  {card: "card.bin=40000012", entity: "bin:400000"},
+		"domain":               {order: "email_domain=a.m.test", entity: "email_domain:m.test"},
+		"IPv4 range":           {order: "ip=198.51.100.7", entity: "ip:198.51.100.0/24"},
+		"IPv6 range":           {order: "ip=2001:db8:0:1::7", entity: "ip:2001:db8::/48"},
+		"narrow IPv6 range":    {order: "ip=2001:db8::7", entity: "ip:2001:db8::/96"},
+		"plain address":        {order: "email_hash=ann@example.com", entity: hashed},
+		"plain entry":          {order: "email_hash=ann@example.com", entity: "email:ann@example.com"},
+		"BIN at checkout":      {answer: "bin:40000012", entity: "bin:400000"},
+		"domain at checkout":   {answer: "email_domain:m.test", entity: "email_domain:m.test"},
+		"range at checkout":    {answer: "ip:198.51.100.7", entity: "ip:198.51.100.0/24"},
+		"answer isn't indexed": {answer: "device:d", entity: "device:d", failure: errNotIndexed},
+		"index is behind":      {order: "customer=ann", entity: "customer:ann", failure: errIndexBehind},
+		"index fails":          {order: "customer=ann", entity: "customer:ann", failure: context.DeadlineExceeded},
 	} {
 		t.Run(name, func(t *testing.T) {
 			tier.Bubble(t, func(t *testing.T) {
 				s := newRecordedShop(t)
-				s.send("order.created o total=9.00 EUR " + c.order)
-				if s.record(); c.failure != nil {
-					s.r.finder.open = func(context.Context) (func(string) ([]string, error), error) {
-						time.Sleep(time.Second)
-						return nil, c.failure
-					}
+				s.record()
+				for i := range 10 {
+					s.send(fmt.Sprintf("order.created x%d total=9.00 EUR ip=198.51.101.%[1]d email_hash=%[1]d@x.test", i))
+					s.send(fmt.Sprintf("payment.attempted x%d amount=9.00 EUR payment=p card.bin=400001", i))
 				}
-				s.list("block", c.entity, time.Time{})
-				s.expectStatus("o", risk.Held)
+				if s.send("order.created o total=9.00 EUR " + c.order); c.card != "" {
+					s.send("payment.attempted o amount=9.00 EUR payment=p " + c.card)
+				}
+				if s.record(); c.answer != "" {
+					s.answer("o", approve, c.answer)
+				}
+				for range 2 { // the second time for a new leader
+					if s.record(); c.failure != nil {
+						s.r.finder.open = func(context.Context) (func(string) ([]string, error), error) {
+							return nil, c.failure
+						}
+					}
+					s.reads, s.scanned = 0, 0
+					s.list("block", c.entity, time.Time{})
+					s.expectStatus("o", risk.Held)
+					s.judge.Lists.Delete(lists.Entry{List: "block", Entity: c.entity})
+					s.record()
+					s.expectStatus("o", risk.Approved)
+					if s.scanned != 0 || s.reads > 6 { // each change is screened, judged and confirmed
+						t.Errorf("it scanned %d orders, and read %d", s.scanned, s.reads)
+					}
+					s.r = newRecording(s.r.Recorder, s)
+				}
 			})
 		})
 	}

@@ -124,13 +124,14 @@ func (r *Recorder) canJudge() bool {
 }
 
 // isReady reports whether the server knows enough to store a status. Holds don't wait for missing answers.
-func (r *Recorder) isReady() bool {
-	if answers := r.cfg.Judge.Answers; answers != nil {
-		if _, complete := answers("weir-test"); !complete {
-			return false
-		}
+func (r *Recorder) isReady() bool { return r.hasAllAnswers() && r.canJudge() }
+
+func (r *Recorder) hasAllAnswers() bool {
+	if r.cfg.Judge.Answers == nil {
+		return true
 	}
-	return r.canJudge()
+	_, complete := r.cfg.Judge.Answers("weir-test")
+	return complete
 }
 
 // hasWork reports whether the server can record statuses, or give verdicts to its holds.

@@ -26,6 +26,7 @@ const (
 	// Watched orders are judged again for reasons that expire, the less often the more of them there are.
 	minRecheck, recheckPerOrder = time.Minute, 2 * time.Second
 	expireEvery                 = 10 * time.Second // how often they are searched for list entries that have expired
+	tidyEvery                   = 10 * time.Minute // how often old candidates and the members of a crowd are dropped
 	maxRecorded                 = 100_000          // keys in each of a recording's maps; a scan finds the others
 )
 
@@ -83,9 +84,13 @@ type recording struct {
 	crowd     *crowd
 	finder    *finder
 
+	candidates candidates
+	unanswered queue // candidates whose answers were incomplete
+
 	// News, which each round handles first.
 	urgent, suspect   queue // orders to judge
 	entities, entries queue // entities whose alerts, or list entries, have changed; see watchLists
+	unlinked          queue // entities whose orders only the candidates can name
 	unread            queue // orders to test
 	answers           queue // orders that have a new answer
 	// Routine work, which rarely changes a status, so it runs only within the budget.
@@ -102,12 +107,11 @@ type recording struct {
 
 	needsScan, isScanning, hasScanned        bool
 	hurries                                  bool // the holds wait for the scan, so it doesn't rest
-	hasPlainEmails                           bool // an order has an email address for its hash, which links can't find
 	cursor                                   derived.Key
 	scannedFor                               time.Duration
 	scanAt, recheckedAt, warnedAt, expiredAt time.Time
-	collectedAt, testedAt                    time.Time
-	drainedAt, sendingSince                  time.Time
+	collectedAt, testedAt, tidiedAt          time.Time
+	drainedAt, sendingSince, searchAt        time.Time
 	scanNewsAt, nextScanNewsAt               time.Time // the oldest news that waits for the running scan, and for the next
 }
 
@@ -117,13 +121,15 @@ func newRecording(r *Recorder, tables recordedTables) *recording {
 		entities: queue{}, entries: queue{}, unread: queue{}, answers: queue{}, hits: queue{}, routine: queue{},
 		watched: map[string]time.Time{}, judged: new(idFilter), pending: map[string]unrecorded{},
 		fresh: map[string]bool{}, collectedAt: now, testedAt: now, causes: queue{}, isElected: true, crowd: newCrowd(),
-		finder: &finder{open: tables.openLinks, asked: queue{}}}
+		finder: &finder{open: tables.openLinks, asked: queue{}}, unanswered: queue{}, unlinked: queue{}, tidiedAt: now,
+		candidates: candidates{orders: map[string]*candidate{}}}
 	t.startCrowd(r.alerted.largeOnes())
 	return t
 }
 
 func (t *recording) news() []queue {
-	return []queue{t.urgent, t.suspect, t.entities, t.entries, t.unread, t.answers, t.crowd.grown, t.crowd.waiting}
+	return []queue{t.urgent, t.suspect, t.entities, t.entries, t.unlinked, t.unread, t.answers, t.crowd.grown,
+		t.crowd.waiting}
 }
 
 func (t *recording) hasNews() bool {

@@ -12,7 +12,6 @@ import (
 
 	"weir/internal/dev/testkit/ruletest"
 	"weir/internal/dev/testkit/tier"
-	"weir/internal/fraud/marks"
 	"weir/internal/fraud/unjudged"
 	"weir/topology/assessment"
 	"weir/topology/event"
@@ -22,23 +21,15 @@ import (
 	"weir/views/verdict"
 )
 
-func TestOnlyEntriesForManyValuesStartAScan(t *testing.T) {
-	now, judge := time.Now(), &verdict.Judge{Rules: new(rule.Current)}
-	for entity, want := range map[string]bool{marks.Mark{Order: "o"}.Entry().Entity: false, "order:o": false,
-		"card:c": false, "ip:2001:db8::/64": false, "ip:2001:db8::/48": true, "ip:198.51.100.0/24": true,
-		"bin:400000": true, "email_domain:m.test": true} {
-		r := newRecording(&Recorder{cfg: RecorderConfig{Judge: judge}}, new(recordedShop))
-		r.needsScan, r.scanAt, r.rules = false, now.Add(time.Hour), judge.Rules.Load()
-		r.listed.Note(entity)
-		if r.collect(now); r.needsScan != want {
-			t.Errorf("%s: needsScan is %t", entity, r.needsScan)
+func (s *recordedShop) answer(id string, action assessment.Action, entities ...string) {
+	a := assessment.Record{Assessment: assessment.Assessment{ID: time.Now().String(), At: time.Now(), Action: action}}
+	for _, entity := range entities {
+		if isLinked(entity) {
+			a.Asked.Entities = append(a.Asked.Entities, entity)
+		} else {
+			a.Asked.Groups = append(a.Asked.Groups, entity)
 		}
 	}
-}
-
-func (s *recordedShop) answer(id string, action assessment.Action, entities ...string) {
-	a := assessment.Record{Assessment: assessment.Assessment{ID: time.Now().String(), At: time.Now(), Action: action},
-		Asked: assessment.Asked{Entities: entities}}
 	if action != approve {
 		a.Reasons = []assessment.Reason{{Rule: "large", Score: 90, Action: action}}
 	}
@@ -65,7 +56,8 @@ func (s *recordedShop) act(r *rand.Rand, order int) (affectsAll bool) {
 	case 6:
 		s.send(pick("order.labelled_fraud ", "order.labelled_good ") + other)
 	case 7, 8:
-		s.answer(other, assessment.Action(pick("approve", "approve", "challenge", "block")), fmt.Sprint("card:k", n))
+		s.answer(other, assessment.Action(pick("approve", "approve", "challenge", "block")), fmt.Sprint("card:k", n),
+			fmt.Sprintf("bin:4000%02d34", n))
 	case 9:
 		delete(s.answers, other) // they expire
 		s.answer(other, approve)
@@ -193,7 +185,7 @@ func TestWaitingForAScanCountsAsDelay(t *testing.T) {
 		s.record()
 		isBehind := func() bool { return time.Now().After(s.r.deadline(time.Now(), false)) }
 		listedAt, wait := time.Now(), unjudged.LongBacklog+time.Second
-		s.r.scanAt = listedAt.Add(wait)
+		s.r.scanAt, s.r.candidates.isPartial = listedAt.Add(wait), true
 		s.judge.Lists.Put(lists.Entry{List: "block", Entity: "bin:400000",
 			Added: event.UnixMilli(listedAt.UnixMilli())})
 		s.r.collect(listedAt)

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
+	"slices"
 	"time"
 
 	"weir/topology/retry"
@@ -43,6 +45,7 @@ func (t *recording) flush(ctx context.Context) {
 // handleNews handles as much news as time allows. Each kind gets a share of the time, so that none starves.
 func (t *recording) handleNews() error {
 	t.testChanged()
+	t.expandUnlinked()
 	share := shareOf(time.Now().Add(newsFor))
 	return errors.Join(drain(t.entities, share(4), t.expandDecided), drain(t.crowd.grown, share(6), t.expandGrown),
 		drain(t.entries, share(6), t.expandBy(t.cfg.Judge.AffectedByEntries)),
@@ -95,6 +98,21 @@ func (t *recording) expandBy(affected func(entity string) ([]string, error)) fun
 	}
 }
 
+// expandUnlinked queues the candidates that entries cover. One search serves any number of entries, so it rests between
+// two, and a stream of entries can't take the time of other work.
+func (t *recording) expandUnlinked() {
+	const pausePerSearch = 10
+	began := time.Now()
+	if len(t.unlinked) == 0 || began.Before(t.searchAt) {
+		return
+	}
+	newsAt := slices.MinFunc(slices.Collect(maps.Values(t.unlinked)), time.Time.Compare)
+	if t.addUnread(newsAt, t.candidates.coveredBy(t.unlinked)); t.candidates.isPartial {
+		t.requestScan()
+	}
+	t.unlinked, t.searchAt = queue{}, time.Now().Add(pausePerSearch*time.Since(began))
+}
+
 func (t *recording) expandHits(entity string, newsAt time.Time) error {
 	affected, err := t.cfg.Judge.Affected(entity)
 	t.add(t.routine, newsAt, affected...)
@@ -114,7 +132,7 @@ func (t *recording) expandCauses(deadline time.Time) error {
 			}
 		}
 		earlier, err := t.cfg.Judge.Earlier(ids, func(payer string) bool {
-			skips := isLarge(t.alerted.sumOf(payer))
+			_, skips := t.alerted.has(payer)
 			t.crowd.hasDoubts = t.crowd.hasDoubts || skips
 			return skips
 		})

@@ -2,12 +2,12 @@ package push
 
 import (
 	"context"
-	"slices"
-	"strings"
 	"time"
 
 	"weir/internal/figures/derived"
+	"weir/topology/assessment"
 	"weir/topology/table"
+	"weir/views/verdict"
 )
 
 // testChanged finds the few changed orders that need a verdict.
@@ -26,31 +26,48 @@ func (t *recording) testChanged() {
 
 // test queues an order whose row or answers have changed, if it needs a verdict.
 func (t *recording) test(id string, row *table.Order, newsAt, now time.Time) {
+	mayChange := t.mayChangeStatus(id, row, now)
 	if _, isPending := t.pending[id]; isPending {
 		t.add(t.urgent, newsAt, id)
-	} else if t.mayChangeStatus(id, row, now) || t.isWatched(id) {
+	} else if mayChange || t.isWatched(id) {
 		t.add(t.suspect, newsAt, id)
 	}
 }
 
 // mayChangeStatus reports whether an order is worth a verdict. It also notes what the row says about later work.
 func (t *recording) mayChangeStatus(id string, row *table.Order, now time.Time) bool {
-	isPlain := func(e *table.Entry) bool { return strings.Contains(e.EmailHash, "@") }
-	t.hasPlainEmails = t.hasPlainEmails || strings.Contains(row.GetEmailHash(), "@") ||
-		slices.ContainsFunc(row.GetEntries(), isPlain)
-	hasAlerts := false
-	return t.cfg.Judge.MayChangeStatus(id, row, func(entity string) bool {
-		sum := t.alerted.sumOf(entity)
-		if hasAlerts = hasAlerts || sum != 0; isLarge(sum) {
+	judge, hasAlerts := t.cfg.Judge, false
+	if t.candidates.put(id, row, judge.ListsCountUntil(row), now) || t.isScanning {
+		judge = t.readAnswers(id)
+	}
+	return judge.MayChangeStatus(id, row, func(entity string) bool {
+		hasAny, isLarge := t.alerted.has(entity)
+		if hasAlerts = hasAlerts || hasAny; isLarge {
 			t.crowd.members.add(id)
 		}
-		return isLarge(sum) // after a small alert, go on looking for a large one
+		return isLarge // after a small alert, go on looking for a large one
 	}, now) || hasAlerts
+}
+
+// readAnswers notes the values in a candidate's answers. It returns a judge for screening that order alone, which
+// doesn't read them again.
+func (t *recording) readAnswers(id string) *verdict.Judge {
+	o := t.candidates.orders[id]
+	if o == nil || t.cfg.Judge.Answers == nil {
+		return t.cfg.Judge
+	}
+	answers, complete := t.cfg.Judge.Answers(id)
+	if t.candidates.putAnswers(o, answers); !complete && len(t.unanswered) < maxRecorded {
+		t.unanswered[id] = time.Time{}
+	}
+	judge := *t.cfg.Judge
+	judge.Answers = func(string) ([]assessment.Record, bool) { return answers, complete }
+	return &judge
 }
 
 // testAnswers queues an order for reading, unless its new answer is harmless and it has never been judged.
 func (t *recording) testAnswers(id string, newsAt time.Time) error {
-	if !t.hasScanned || t.judged.mayHave(id) || t.cfg.Judge.AnswersMayCount(id, time.Now()) {
+	if judge := t.readAnswers(id); !t.hasScanned || t.judged.mayHave(id) || judge.AnswersMayCount(id, time.Now()) {
 		t.add(t.unread, newsAt, id)
 	}
 	return nil
