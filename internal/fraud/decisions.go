@@ -28,7 +28,7 @@ func NewDecisions(c *core.Server, cases *Cases, enforcers *triage.Enforcers) *De
 	var fillLists func(context.Context) error // applies the rules' add_to
 	if c.ListStore != nil {
 		f.Triage = &triage.Service{Alerts: tables.Alerts, Lists: c.Lists, ListStore: c.ListStore,
-			Await: c.Status.AwaitDecisions, AwaitLabels: f.Labels.AwaitOrders,
+			Await: c.Status.AwaitDecisions, AwaitLabels: f.Labels.AwaitOrders, Find: tables.Alerts.Find,
 			Writer: &triage.Kafka{Config: cfg.Kafka, Commands: topic, Lists: cfg.ListsTopic().Name}}
 		stored.ListStore, fillLists = c.ListStore, lists.NewFiller(c.ListStore, tables.Alerts, c.Rules).Run
 		f.Labels.Follow(c.Lists)

@@ -13,6 +13,7 @@
 //	enforcement.go what keeps held orders from shipping
 //	undo.go        the commands and entries of an undo
 //	undoable.go    whether erasures and later decisions stand in the way of an undo
+//	recent.go      the alerts of the last decisions, which saves an undo the search
 //	result.go      what a decision did, as counts and as a sentence
 //	transaction.go the Kafka transaction, which also keeps view servers from deciding at the same time
 //

@@ -41,9 +41,12 @@ type Service struct {
 	Await func(ctx context.Context) error
 	// AwaitLabels, if set, waits until some orders have the labels of their marks, and reports whether they do.
 	AwaitLabels func(ctx context.Context, orderIDs []string) bool
+	// Find, if set, returns an alert's current id and its entity, or no id. Without it, every undo searches all alerts.
+	Find func(alertID string) (id, entity string, err error)
 
-	init sync.Once
-	turn chan struct{} // holds a token while a decision is being made
+	init   sync.Once
+	turn   chan struct{}   // holds a token while a decision is being made
+	recent recentDecisions // guarded by turn
 }
 
 // Request is a decision on some cases.
@@ -135,9 +138,13 @@ func (s *Service) Undo(ctx context.Context, d *table.Decision, find CaseFinder) 
 		if err := s.syncLists(ctx); err != nil {
 			return nil, err
 		}
-		decided, err := s.decidedBy(ctx, d.Id)
-		if err != nil {
-			return nil, err
+		decided := s.recall(ctx, d.Id)
+		isComplete := len(decided) > 0
+		if !isComplete {
+			var err error
+			if decided, err = s.decidedBy(ctx, d.Id); err != nil {
+				return nil, err
+			}
 		}
 		undone := slices.DeleteFunc(slices.Clone(decided), func(a *table.Alert) bool { return !has(a, base.Id) })
 		if len(undone) > 0 {
@@ -147,8 +154,10 @@ func (s *Service) Undo(ctx context.Context, d *table.Decision, find CaseFinder) 
 			}
 			return p, nil
 		}
-		if err := s.checkComplete(ctx, d.Id, decided); err != nil {
-			return nil, err
+		if !isComplete {
+			if err := s.checkComplete(ctx, d.Id, decided); err != nil {
+				return nil, err
+			}
 		}
 		overruled, inCases, err := s.overruledParts(ctx, d.Id, decided, find)
 		if err != nil {
@@ -226,13 +235,13 @@ func withoutEvidence(row *table.Case) (all []*table.Alert) {
 // decidedBy returns the alerts that have a decision in their history.
 func (s *Service) decidedBy(ctx context.Context, decision string) (decided []*table.Alert, err error) {
 	err = s.Alerts.Containing(ctx, decision, func(row *table.Case) {
-		for _, a := range withoutEvidence(row) {
-			if has(a, decision) {
-				decided = append(decided, a)
-			}
-		}
+		decided = append(decided, decidedIn(row, decision)...)
 	})
 	return decided, err
+}
+
+func decidedIn(row *table.Case, decision string) []*table.Alert {
+	return slices.DeleteFunc(withoutEvidence(row), func(a *table.Alert) bool { return !has(a, decision) })
 }
 
 // repetition returns an empty plan, whose result counts what remains of a decision that was made earlier.
@@ -347,6 +356,9 @@ func (s *Service) attempt(ctx context.Context, timeout time.Duration, prepare fu
 	}
 	if err := tx.Commit(ctx, p.commands, p.changes); err != nil {
 		return p, UnavailableError{err}
+	}
+	if len(p.commands) > 0 {
+		s.recent.add(p.base.Id, p.commands)
 	}
 	return p, nil
 }

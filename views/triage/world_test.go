@@ -29,6 +29,7 @@ type world struct {
 	cases map[string][]Alert
 	now   time.Time
 	ids   int
+	scans int // of all rows
 	// commit, if set, replaces the next commit. It gets a function that applies the transaction.
 	commit func(apply func()) error
 }
@@ -37,6 +38,7 @@ func newWorld(t testing.TB) *world {
 	w := &world{t: t, rows: map[string]*table.Case{}, now: time.Date(2026, 3, 12, 13, 0, 0, 0, time.UTC)}
 	w.cases = map[string][]Alert{}
 	w.Service = &Service{Alerts: w, Lists: new(lists.Table), ListStore: w, Writer: w, Await: w.Sync}
+	w.Find = func(id string) (string, string, error) { return id, "customer:" + id, nil }
 	return w
 }
 
@@ -46,6 +48,7 @@ func (w *world) Begin(context.Context, time.Duration) (Transaction, error) { ret
 func (w *world) Close()                                                    {}
 
 func (w *world) Containing(_ context.Context, _ string, fn func(*table.Case)) error {
+	w.scans++
 	for _, row := range w.rows {
 		fn(row.CloneVT())
 	}
