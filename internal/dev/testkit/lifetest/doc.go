@@ -12,6 +12,7 @@
 //	risk.go         checks that all routes agree on those orders
 //	holds.go        likewise for the holds webhook
 //	sinks.go        likewise for exports and the lake
+//	cases.go        the step in which their cases outlive a restart
 //	digests.go      the steps for daily and weekly digests
 //	imports.go      the steps that import a file, and undo that
 //	learning.go     the steps for the weekly search

@@ -70,7 +70,8 @@ func (l *life) expect(changes string) {
 	}
 }
 
-// checkOut places orders, as in "a b with card x gets approve". They share nothing but that card or device.
+// checkOut places orders, as in "a b with card x gets approve". They share nothing but that card, device, ip
+// or bin. The events lack the BIN, so only the checkout knows it.
 func (l *life) checkOut(rest string) {
 	ids, rest, _ := strings.Cut(rest, " with ")
 	var kind, value, want string
@@ -84,11 +85,12 @@ func (l *life) checkOut(rest string) {
 		uses := map[string]string{"card": "card-of-" + id, "device": "device-of-" + id}
 		uses[kind] = value
 		order := fmt.Sprintf(`"customer_id":%q, "email":"%s@example.com", "customer_created_at":%d, "total":%q,
-			"currency":"EUR", "client":{"device_id":%q}`, s.buyer(), id, s.placed.Add(-time.Hour).UnixMilli(), s.amount(),
-			uses["device"])
+			"currency":"EUR", "client":{"device_id":%q, "ip":%q}`, s.buyer(), id, s.placed.Add(-time.Hour).UnixMilli(),
+			s.amount(), uses["device"], uses["ip"])
 		payment := fmt.Sprintf(`%s, "method":"card", "card":{"fingerprint":%q}`, s.payment(), uses["card"])
+		asked := fmt.Sprintf(`%s, "bin":%q}`, strings.TrimSuffix(payment, "}"), uses["bin"])
 		var answer struct{ Action string }
-		l.weir.ask("/v1/decide", fmt.Sprintf(`{"order":{"order_id":%q, %s}, "payment":{%s}}`, id, order, payment), &answer)
+		l.weir.ask("/v1/decide", fmt.Sprintf(`{"order":{"order_id":%q, %s}, "payment":{%s}}`, id, order, asked), &answer)
 		if answer.Action != want {
 			l.Errorf("the checkout of %s got %s, want %s", id, answer.Action, want)
 		}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
+	"net/url"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -43,6 +44,9 @@ var steps = map[string]func(l *life, rest string){
 	"the bank charges back":           onOrders((*life).chargeBack),
 	"the shop wins the dispute of":    onOrders((*life).winDispute),
 	"an analyst confirms the case of": onOrders((*life).confirmCase),
+	"an analyst lists":                (*life).list,
+	"an analyst takes off the list":   (*life).unlist,
+	"the cases outlive a restart":     (*life).restartWithCases,
 	"an analyst holds":                decideOrders("hold"),
 	"an analyst releases":             decideOrders("release"),
 	"an analyst marks as fraud":       decideOrders("fraud"),
@@ -190,22 +194,37 @@ func (l *life) attack(string) {
 	l.sellUntil(a.to)
 }
 
+// list puts a value on the block list, as in "bin 400000".
+func (l *life) list(entry string) {
+	kind, value, _ := strings.Cut(entry, " ")
+	l.weir.post("/v1/lists/block/entries", fmt.Appendf(nil, `{"kind":%q, "values":[%q], "reason":"fraud"}`, kind, value))
+}
+
+func (l *life) unlist(entry string) {
+	kind, value, _ := strings.Cut(entry, " ")
+	_, err := l.weir.request(http.MethodDelete, "/v1/lists/block/entries/"+kind+"/"+url.PathEscape(value), nil, nil)
+	must(l.T, err)
+}
+
 func (l *life) block(card string) {
-	l.weir.post("/v1/lists/block/entries", fmt.Appendf(nil, `{"kind":"card", "values":[%q], "reason":"fraud"}`, card))
+	l.list("card " + card)
 	l.blocked[card] = true
 }
 
 func (l *life) unblock(card string) {
-	_, err := l.weir.request(http.MethodDelete, "/v1/lists/block/entries/card/"+card, nil, nil)
-	must(l.T, err)
+	l.unlist("card " + card)
 	l.blocked[card] = false
 }
 
-// start starts or restarts weir, optionally "with" environment variables. The shop notices after two minutes, and
-// sends what weir has missed.
+// start starts or restarts weir, optionally "with" environment variables.
 func (l *life) start(settings string) {
 	l.weir.stop()
 	l.weir.start(strings.Fields(strings.TrimPrefix(settings, "with"))...)
+	l.resume()
+}
+
+// resume lets the shop notice after two minutes that weir is back, and send what it has missed.
+func (l *life) resume() {
 	time.Sleep(2 * time.Minute)
 	l.deliver()
 }

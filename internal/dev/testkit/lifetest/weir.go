@@ -37,10 +37,11 @@ type weir struct {
 	binary  string       // if set, it runs instead of command
 
 	startedAt time.Time
+	log       io.Writer
 }
 
 func newWeir(t *testing.T, command Command, setup string) *weir {
-	w := &weir{t: t, command: command, data: t.TempDir(), address: "127.0.0.1:8080"}
+	w := &weir{t: t, command: command, data: t.TempDir(), address: "127.0.0.1:8080", log: t.Output()}
 	w.client = http.Client{Timeout: time.Minute, Transport: &http.Transport{DialContext: w.network.DialContext}}
 	// Reserve the broker's real port, so that code which bypasses the pipes, as client.Diagnose does, meets no stranger.
 	reserved, err := net.Listen("tcp", "127.0.0.1:0")
@@ -66,8 +67,8 @@ func (w *weir) setFile(setting, content string) {
 
 // run runs a command on the data folder, with additional settings.
 func (w *weir) run(ctx context.Context, environ []string, args ...string) error {
-	environ = slices.Concat(w.environ, environ, []string{"WEIR_LOG_LEVEL=warn", "WEIR_DATA_DIR=" + w.data})
-	return w.command(ctx, Surroundings{&w.network, nil, w.t.Output(), environ, w.faults.wrap}, args)
+	environ = slices.Concat([]string{"WEIR_LOG_LEVEL=warn"}, w.environ, environ, []string{"WEIR_DATA_DIR=" + w.data})
+	return w.command(ctx, Surroundings{&w.network, nil, w.log, environ, w.faults.wrap}, args)
 }
 
 func (w *weir) isRunning() bool { return w.halt != nil }
