@@ -70,7 +70,7 @@ func TestAnEntryAndItsRemovalReadOnlyItsOwnOrdersWithoutTheIndex(t *testing.T) {
 				s := newRecordedShop(t)
 				s.record()
 				for i := range 10 {
-					s.send(fmt.Sprintf("order.created x%d total=9.00 EUR ip=198.51.101.%[1]d email_hash=%[1]d@x.test", i))
+					s.send(fmt.Sprintf("order.created x%d total=9.00 EUR ip=198.51.101.%[1]d email_hash=x@x.test", i))
 					s.send(fmt.Sprintf("payment.attempted x%d amount=9.00 EUR payment=p card.bin=400001", i))
 				}
 				if s.send("order.created o total=9.00 EUR " + c.order); c.card != "" {
