@@ -129,16 +129,17 @@ func newRoot(sys system) *cobra.Command {
 	root := &cobra.Command{
 		Use:   "weir",
 		Short: "Live metrics and fraud alerts from a shop's Kafka streams",
-		Long: long(`weir turns a shop's Kafka streams of orders, payments and shipments into live metrics and fraud
-alerts, processing each event exactly once.`,
-			`weir up runs everything in one process, with an embedded Kafka broker. To use your own cluster, run
-weir process and weir serve instead, and scale by starting more instances.`,
+		Long: long(`weir turns a shop's orders, payments and shipments, from Kafka or webhooks, into a live dashboard
+and fraud cases. Every event counts exactly once.`,
+			`Start with one of these:
+  weir up                                 # try the demo shop at http://127.0.0.1:8080
+  weir up --generate 0 --data my-shop     # start empty, and connect your shop in the dashboard
+  weir import --data my-shop orders.csv   # load an export of your orders`,
 			`Most flags can also be set in the configuration file or as environment variables. weir config lists
 all settings.`),
-		Example: `  weir up                                          # run everything, with a demo shop
-  weir process --brokers kafka:9092                # run the processor groups on a cluster
-  weir serve --brokers kafka:9092                  # serve the dashboard and HTTP API
-  weir replay events.ndjson.zst                    # send a file of events`,
+		Example: `  weir query sales                        # ask a running weir for a figure
+  weir process --brokers kafka:9092       # process events on your own Kafka; start more to scale
+  weir serve --brokers kafka:9092         # serve the dashboard and HTTP API from your own Kafka`,
 		SilenceErrors: true,
 		SilenceUsage:  true,
 		Version:       versionLine(),
@@ -182,7 +183,8 @@ var commandGroups = []struct {
 	title    string
 	commands constructors
 }{
-	{"Get started", constructors{newUp, newConnect, newImport, newReplay, newGenerate}},
+	{"Get started", constructors{newUp, newConnect, newImport}},
+	{"Send events", constructors{newReplay, newGenerate}},
 	{"Run on a Kafka cluster", constructors{newProcess, newServe, newTopics, newPlan, newBench}},
 	{"Manage rules, metrics and alerts", constructors{newRules, newModel, newMetrics, newMonitors, newLabels,
 		newWebhooks, newVerdicts}},
