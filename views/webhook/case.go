@@ -79,7 +79,7 @@ func caseReasons(c *caseevents.Data) (items []string) {
 }
 
 func caseAdvice(c *caseevents.Data) string {
-	const decide = "Open the case in weir's Inbox, and choose Mark as fraud or Not fraud."
+	const decide = "Open the case in weir's Inbox, and choose “Block cards and devices” or “Not fraud”."
 	switch isUnshipped := moneyIfAny(c.Stoppable) != ""; {
 	case c.Status == alert.Confirmed && isUnshipped:
 		return "Cancel and refund the orders that haven't shipped."
@@ -90,5 +90,5 @@ func caseAdvice(c *caseevents.Data) string {
 	case isUnshipped:
 		return "Decide before its orders ship. " + decide
 	}
-	return decide + " No order is waiting to ship, but marking it as fraud lets you block its cards and devices."
+	return decide + " No order is waiting to ship, but you can still block its cards and devices."
 }

@@ -84,10 +84,7 @@ const Start = () => (
   <Panel id="p-start" title="No checks yet" span={8}>
     <p>Let your checkout ask weir before it charges a card. Each check then appears here, with its reasons.</p>
     <ol class="steps decisions-start">
-      <li>
-        If sign-in is on, create a token with the role Checkout under Settings → Team, or run:
-        <code class="block">weir tokens create shop --role checkout</code>
-      </li>
+      <li>If sign-in is on, create a token with the role Checkout under Settings → Team.</li>
       <li>
         Send the order and the payment attempt:
         <pre class="secret mono">{command('/v1/decide', requestOf(EXAMPLE, 'o-1001'))}</pre>
