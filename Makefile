@@ -194,8 +194,9 @@ shots: build $(NODE_MODULES) ## save screenshots of every dashboard page in bin/
 	WEIR_BINARY=$(CURDIR)/bin/weir npm --prefix dashboard/e2e run --silent shots -- $(CURDIR)/bin/shots
 
 .PHONY: picture
-picture: build $(NODE_MODULES) ## record the README's animated picture of the demo shop, docs/dashboard.png
-	WEIR_BINARY=$(CURDIR)/bin/weir node dashboard/e2e/picture.mjs docs/dashboard.png
+picture: build $(NODE_MODULES) ## take the pictures of the README and the guides again: docs/dashboard.png and docs/pictures
+	WEIR_BINARY=$(CURDIR)/bin/weir node dashboard/e2e/examples.mjs
+	WEIR_BINARY=$(CURDIR)/bin/weir node dashboard/e2e/picture.mjs
 
 .PHONY: storybook
 storybook: build $(NODE_MODULES) ## record the storybook's data again, after a page sends new requests

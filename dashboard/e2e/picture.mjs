@@ -1,13 +1,14 @@
 // Records the README's picture, an animated PNG of the demo shop's Home: orders arrive, and then card payments fail.
+// It also takes the pictures of that outage for the guide to the dashboard.
 import assert from 'node:assert/strict'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { crc32 } from 'node:zlib'
 import { launch, open } from './browser.mjs'
-import { simulate, up } from './demo.mjs'
+import { simulate } from './demo.mjs'
 import { drawn } from './pages.mjs'
+import { DOCS, GUIDE_SIZE, photograph, scratchWeir } from './photograph.mjs'
 import { until } from './shop.mjs'
 
 const SIZE = { width: 1440, height: 900 }
@@ -66,10 +67,7 @@ function animate(frames) {
   return Buffer.concat([...chunks, chunk('IEND')])
 }
 
-const file = process.argv[2], folder = mkdtempSync(join(tmpdir(), 'weir-picture-'))
-const { url, stop } = await up({ after: kill => process.once('exit', kill) }, folder)
-process.once('exit', () => rmSync(folder, { recursive: true, force: true }))
-const get = async path => (await fetch(url + path)).json()
+const file = join(DOCS, 'dashboard.png'), { url, get, stop } = await scratchWeir()
 // There is no verdict until all of the history is loaded.
 await until('the verdict', async () => (await get('/v1/incidents')).state === 'normal', WAIT_MS)
 await until('the first attack has left the banner', async () =>
@@ -88,6 +86,12 @@ await page.mouse.move(0, 0)
 await until('the incident', async () => (await get('/v1/incidents')).incidents.length > 0, WAIT_MS)
 await sleep(EVERY_MS)
 await record(4)
+
+await page.setViewportSize(GUIDE_SIZE)
+for (const [name, path] of [['home', '/'], ['inbox', '/inbox']]) {
+  await page.goto(url + path)
+  await photograph(page, name)
+}
 
 const frames = await (await browser.newPage()).evaluate(changesIn, { shots, ...SIZE })
 await Promise.all([browser.close(), stop()])
