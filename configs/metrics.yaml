@@ -1,4 +1,5 @@
-# The built-in metrics. docs/metrics.md explains the keys. `weir topology` and GET /v1/metrics list the active metrics.
+# The built-in metrics. docs/reference/metrics.md explains the keys.
+# `weir topology` and GET /v1/metrics list the active metrics.
 
 defaults:
   windows:

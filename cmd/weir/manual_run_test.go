@@ -126,17 +126,19 @@ func (r *reader) prepare(secret string) {
 	if err != nil {
 		r.t.Fatal(err)
 	}
-	pages := manual(r.t)
+	pages, languages := manual(r.t), map[string]string{".yaml": "yaml", ".csv": "text"}
 	for file, example := range map[string]struct{ page, has string }{
 		"shop.yaml":       {"docs/mappings.md", `["Created at"]`},
 		"first-rule.yaml": {"docs/first-rule.md", "- id: staff_coupon\n"},
 		"rules.yaml":      {"docs/reference/rules.md", "- id: card_testing\n"},
 		"addresses.yaml":  {"docs/rules.md", "- id: many_addresses\n"},
 		"monitors.yaml":   {"docs/reference/incidents.md", "- id: french_cards\n"},
+		"ledger.yaml":     {"docs/tables.md", "order_id: Beleg\n"},
+		"ledger.csv":      {"docs/tables.md", "Beleg;Tag;"},
 		"books.yaml":      {"docs/metrics.md", "- name: book_revenue\n"},
 	} {
 		for _, block := range codeBlock.FindAllStringSubmatch(pages[example.page], -1) {
-			if block[1] == "yaml" && strings.Contains(block[2], example.has) {
+			if block[1] == languages[filepath.Ext(file)] && strings.Contains(block[2], example.has) {
 				r.write(file, block[2])
 			}
 		}

@@ -38,13 +38,14 @@ var procedures = map[string]string{
 	"stripe: Create a key":                       "TestTheBooksAgreeSoonAfterAnOutage",
 	"woocommerce: Make a key":                    "TestTheBooksAgreeSoonAfterAnOutage",
 	"providers: Connect a provider":              "TestTheManualRuns TestWebhooksReachKafka",
-	"connections: Move weir to another address":  "TestACopyLeavesTheWebhooksUntilTheMoveIsConfirmed",
-	"connections: Connect a store with a key":    "TestDashboardInABrowser",
+	"connections: Enter the key":                 "TestDashboardInABrowser",
 	"woocommerce: Install the plugin":            "TestWooCommercePluginStopsACardTester",
 	"security: Before other machines reach weir": "TestWalkThroughTheProduct TestWeirRunsWithTheACLsThatItPrints",
 	"reference/access: Single sign-on":           "TestSignInAtTheProvider",
 	"reference/access: When somebody leaves":     "TestAdminsRemovePeople TestTokensReachAllServersOfACluster",
 	"models: Try the rule, then turn it on":      "TestSuggestedRulesAreBacktestedAndStartInShadow",
+
+	"reference/connections: Move weir to another address": "TestACopyLeavesTheWebhooksUntilTheMoveIsConfirmed",
 
 	"reference/deployment: Set up remote tables":  "TestRemoteViewServerAnswersLikeACopy",
 	"reference/deployment: Protect remote tables": "TestSecretsRotateWithoutAGap",
