@@ -234,7 +234,7 @@ crash: ## kill and freeze instances and brokers of Apache Kafka, and the embedde
 exact: ## compare features and alerts with slow reference code on EVENTS (1000000) random events
 	WEIR_EXACT_EVENTS=$(EVENTS) $(GO) test -count=1 -timeout 120m -v -run 'Exact$$|RulesFindFraudInWebhooks' ./internal/dev/testkit/simulated ./topology/event/jsonfile ./internal/files/connect
 	WEIR_EXACT_EVENTS=$(EVENTS) $(GO) test -count=1 -timeout 180m -v -run '$(SAMPLED)' ./cmd/weir
-	WEIR_EXACT_EVENTS=$(EVENTS) $(GO) test -count=1 -timeout 60m -v -run 'PlantedRings|DemoHasOneCase' ./views/cases
+	WEIR_EXACT_EVENTS=$(EVENTS) $(GO) test -count=1 -timeout 60m -v -run 'PlantedRings|PatchedRings|DemoHasOneCase' ./views/cases
 	WEIR_EXACT_EVENTS=$(EVENTS) $(GO) test -count=1 -timeout 120m -v -run 'EqualDuckDB|EqualFreshOnes' ./internal/figures/facts/scan
 	WEIR_EXACT_EVENTS=$(EVENTS) $(GO) test -count=1 -timeout 60m -v -run 'ClickHouseAgrees' ./views/orderlist
 	WEIR_BUSINESS_SEEDS=$${WEIR_BUSINESS_SEEDS:-1-200} $(GO) test -count=1 -timeout 120m -v -run 'AnyOrderOfConnecting' ./cmd/weir

@@ -17,26 +17,30 @@ import (
 
 // describe turns a group into a case.
 func (j *Joiner) describe(g *group) *Case {
-	c := &Case{ID: IDOf(g.alerts[0].ID), Started: g.alerts[0].Started}
-	c.addAlerts(g.alerts)
+	c := newCase(g.alerts)
 	g.clearFalsePositives()
-	visits := slices.SortedFunc(maps.Values(g.visits), func(a, b visit) int {
-		return cmp.Or(cmp.Compare(b.Placed, a.Placed), strings.Compare(a.ID, b.ID))
-	})
-	j.addOrders(c, g, visits)
-	c.addVerdicts(g.alerts, visits)
-	bystanders := j.addLinks(c, g, visits)
-	j.addStoppable(c, visits)
+	g.sorted = slices.AppendSeq(make([]visit, 0, len(g.visits)), maps.Values(g.visits))
+	slices.SortFunc(g.sorted, func(a, b visit) int { return compareOrders(&a.Order, &b.Order) })
+	j.addOrders(c, g, g.sorted)
+	c.addVerdicts(g.alerts, g.sorted)
+	j.addLinks(c, g, g.sorted)
 	c.Unrelated = g.unrelated()
-	c.Sentence, c.Against = sentence(c), against(c, visits, bystanders)
+	j.sumUp(c, g.sorted, len(g.bystanders))
 	return c
 }
 
-func (c *Case) addAlerts(alerts []*input) {
+func compareOrders(a, b *Order) int {
+	return cmp.Or(cmp.Compare(b.Placed, a.Placed), strings.Compare(a.ID, b.ID))
+}
+
+// newCase returns a case with all that follows from its alerts alone.
+func newCase(alerts []*input) *Case {
+	c := &Case{ID: IDOf(alerts[0].ID), Started: alerts[0].Started, Alerts: make([]*Alert, 0, len(alerts))}
 	revision, assignees := xxhash.New(), ""
 	for _, in := range alerts {
 		c.Alerts, c.Last, c.Score = append(c.Alerts, in.Alert), max(c.Last, in.Last), max(c.Score, in.Score)
-		_, _ = revision.WriteString(in.ID + in.Status) // can't fail
+		_, _ = revision.WriteString(in.ID) // can't fail
+		_, _ = revision.WriteString(in.Status)
 		if in.Assignee != "" && !strings.HasSuffix(assignees, "\n"+in.Assignee) {
 			assignees += "\n" + in.Assignee
 		}
@@ -56,20 +60,20 @@ func (c *Case) addAlerts(alerts []*input) {
 	if assignees != "" {
 		c.Revision += "." + strconv.FormatUint(xxhash.Sum64String(assignees), 16)
 	}
+	return c
 }
 
 // clearFalsePositives takes the risk off the orders of alerts that were marked as not fraud, if the case has other
 // alerts too. A decision on those must not hold the cleared orders or block their cards. An order stays cleared unless
 // another alert matched it or cites its dispute or refund: being in that alert's window isn't enough.
 func (g *group) clearFalsePositives() {
-	isCleared := func(in *input) bool { return in.Status == alert.FalsePositive }
-	if n := countIf(g.alerts, isCleared); n == 0 || n == len(g.alerts) {
+	if n := countIf(g.alerts, isFalsePositive); n == 0 || n == len(g.alerts) {
 		return
 	}
 	cleared, suspect, matched := map[string]bool{}, map[string]bool{}, map[string]bool{} // by order id
 	clearedUntil := map[string]event.UnixMilli{}                                         // by link
 	for _, in := range g.alerts {
-		if isCleared(in) {
+		if isFalsePositive(in) {
 			continue
 		}
 		for _, v := range in.footprint.visits {
@@ -80,7 +84,7 @@ func (g *group) clearFalsePositives() {
 		}
 	}
 	for _, in := range g.alerts {
-		if !isCleared(in) {
+		if !isFalsePositive(in) {
 			continue
 		}
 		for _, v := range in.footprint.visits {
@@ -102,10 +106,9 @@ func (g *group) clearFalsePositives() {
 	}
 }
 
-// addOrders lists a case's orders and members, and adds up their money.
+// addOrders lists a case's orders and members, with the money of each member.
 func (j *Joiner) addOrders(c *Case, g *group, visits []visit) {
 	none := Money{Currency: j.options.Exchange.Base}
-	c.AtRisk, c.Stoppable, c.Held, c.Shipped = none, none, none, none
 	indexes := make(map[string]int, len(visits))
 	member := func(person string) *Member {
 		i, known := indexes[person]
@@ -129,16 +132,8 @@ func (j *Joiner) addOrders(c *Case, g *group, visits []visit) {
 		if (notFraud || v.released) && !v.fraud && o.State != StateDisputed && !o.IsHeld() {
 			o.Holdable, o.AtRisk, o.Stoppable, o.Risk = o.Stoppable, false, false, 0
 		}
-		if !o.AtRisk {
-			continue
-		}
-		j.addMoney(&c.AtRisk, v.order)
-		j.addMoney(&m.AtRisk, v.order)
-		if v.IsHeld() {
-			j.addMoney(&c.Held, v.order)
-		}
-		if !v.Stoppable && v.Dispatched != 0 {
-			j.addMoney(&c.Shipped, v.order)
+		if o.AtRisk {
+			j.addMoney(&m.AtRisk, v.order)
 		}
 	}
 	for _, in := range g.alerts {
@@ -148,14 +143,26 @@ func (j *Joiner) addOrders(c *Case, g *group, visits []visit) {
 	}
 }
 
-// addStoppable adds up the orders that are held, or that a confirmation would hold. It never holds a spared one.
-func (j *Joiner) addStoppable(c *Case, visits []visit) {
+// sumUp adds up a case's money, and writes its sentences.
+func (j *Joiner) sumUp(c *Case, visits []visit, bystanders int) {
+	none := Money{Currency: j.options.Exchange.Base}
+	c.AtRisk, c.Stoppable, c.Held, c.Shipped = none, none, none, none
 	for i, v := range visits {
 		o := &c.Orders[i]
-		if o.Stoppable = o.Stoppable && (o.Spared == "" || o.IsHeld()); o.Stoppable {
+		if !o.AtRisk {
+			continue
+		}
+		if j.addMoney(&c.AtRisk, v.order); v.IsHeld() {
+			j.addMoney(&c.Held, v.order)
+		}
+		if !v.Stoppable && v.Dispatched != 0 {
+			j.addMoney(&c.Shipped, v.order)
+		}
+		if o.Stoppable = o.Stoppable && (o.Spared == "" || o.IsHeld()); o.Stoppable { // a spared order isn't held later
 			j.addMoney(&c.Stoppable, v.order)
 		}
 	}
+	c.Sentence, c.Against = sentence(c), against(c, visits, bystanders)
 }
 
 // addVerdicts sets the verdict of each order.
@@ -206,12 +213,12 @@ type thing struct {
 	typed             bool // it is an email address that somebody else has typed
 
 	bystanders bool   // see markBystanders
+	regulars   bool   // established customers use it, so the time of the case's newest order decides whether it is spared
 	why        string // why it is spared, once it is classified
 }
 
-// addLinks lists what a case's members share, which links were ignored, and what a block would list. It returns
-// the number of bystanders.
-func (j *Joiner) addLinks(c *Case, g *group, visits []visit) (bystanders int) {
+// addLinks lists what a case's members share, which links were ignored, and what a block would list.
+func (j *Joiner) addLinks(c *Case, g *group, visits []visit) {
 	things := make(map[string]*thing, 2*len(visits))
 	thingOf := func(entity string) *thing {
 		if things[entity] == nil {
@@ -258,7 +265,7 @@ func (j *Joiner) addLinks(c *Case, g *group, visits []visit) (bystanders int) {
 			c.Members[i].Established = false // the address's owner is, but the case isn't about them
 		}
 	}
-	bystanders = j.markBystanders(c, g, things)
+	g.things, g.bystanders = things, j.markBystanders(c, g, things)
 	c.Entities = slices.Sorted(maps.Keys(things))
 	var shared []*thing
 	for _, e := range c.Entities {
@@ -266,6 +273,9 @@ func (j *Joiner) addLinks(c *Case, g *group, visits []visit) (bystanders int) {
 		t.Members = len(t.members)
 		if j.classify(c, t, g.ignored[e]) {
 			shared = append(shared, t)
+		}
+		if core := g.core[e]; core != nil {
+			t.why = core.why
 		}
 	}
 	c.spareOrders(visits, things)
@@ -277,10 +287,15 @@ func (j *Joiner) addLinks(c *Case, g *group, visits []visit) (bystanders int) {
 			c.Members[m].Uses = append(c.Members[m].Uses, i)
 		}
 	}
-	slices.SortStableFunc(c.Members, func(a, b Member) int {
-		return cmp.Or(trueFirst(a.Uses != nil, b.Uses != nil), slices.Compare(a.Uses, b.Uses))
-	})
-	return bystanders
+	slices.SortStableFunc(c.Members, compareUses)
+}
+
+func compareUses(a, b Member) int {
+	return cmp.Or(trueFirst(a.Uses != nil, b.Uses != nil), slices.Compare(a.Uses, b.Uses))
+}
+
+func (c *Case) isCardTesting() bool {
+	return slices.ContainsFunc(c.Reasons, func(r Reason) bool { return r.Alert.Typology == typologyCardTesting })
 }
 
 // classify adds a thing to the case's lists of ignored, blocked and spared things. It reports whether it links members.
@@ -292,9 +307,8 @@ func (j *Joiner) classify(c *Case, t *thing, refused string) (isShared bool) {
 			c.Ignored = append(c.Ignored, because(whyIP))
 		}
 		// A fraudster's IP address is worth blocking only if he keeps using it.
-		isReused := t.Members > 1 || slices.ContainsFunc(c.Reasons, func(r Reason) bool {
-			return r.Alert.Typology == typologyCardTesting || r.Alert.Entity == t.Entity
-		})
+		isReused := t.Members > 1 || c.isCardTesting() ||
+			slices.ContainsFunc(c.Reasons, func(r Reason) bool { return r.Alert.Entity == t.Entity })
 		if kind == kindIP && isReused && !table.IsStandIn(idOf(t.Entity)) {
 			if t.why = j.whySpared(c, t); t.why == "" {
 				c.Optional = append(c.Optional, t.Entity)
@@ -343,8 +357,10 @@ func (j *Joiner) whySpared(c *Case, t *thing) string {
 		return whyOneLink
 	case crowd.users > 4*max(t.Members, 1):
 		return whyOthers
-	case j.hasRegularOutside(c, t.Entity):
-		return whyRegular
+	case crowd.established > 0:
+		if t.regulars = true; j.hasRegularOutside(c, t.Entity) {
+			return whyRegular
+		}
 	}
 	return ""
 }

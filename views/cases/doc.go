@@ -10,6 +10,9 @@
 //	recent.go     reads orders and links through caches
 //	shelf.go      drops the alerts of decided cases from memory, and reads them again when they are needed
 //	large.go      lets large regions wait, so that an attack doesn't rebuild its case for every order
+//	ring.go       keeps what is needed to patch a large case
+//	patch.go      describes only the orders of a ring that have changed, or gives up
+//	splice.go     merges their description into the large case
 //	saved.go      turns what the joiner knows into records, and restores it from them
 //	evicted.go    leaves decided regions to their records, and recalls them when they are touched
 //	order.go      what is kept of an order

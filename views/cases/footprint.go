@@ -5,6 +5,7 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"sync"
 	"unique"
 
 	"weir/topology/event"
@@ -78,7 +79,13 @@ func newInput(entity string, a *table.Alert) *input {
 	return in
 }
 
+// mentionBuffers has room for all mentions of an alert, whose findings cite the same orders many times.
+var mentionBuffers = sync.Pool{New: func() any { return new([]mention) }}
+
 func evidenceOf(entity string, a *table.Alert) (e evidence) {
+	buffer := mentionBuffers.Get().(*[]mention)
+	defer mentionBuffers.Put(buffer)
+	e.mentions = (*buffer)[:0]
 	addHit := func(order string, atMs int64, currency string, total int64, unknown bool) {
 		if unknown {
 			currency, total = "", 0
@@ -103,7 +110,8 @@ func evidenceOf(entity string, a *table.Alert) (e evidence) {
 			cmp.Compare(b.at, a.at), cmp.Compare(b.total, a.total))
 	})
 	e.mentions = slices.CompactFunc(e.mentions, func(a, b mention) bool { return a.order == b.order })
-	e.mentions = slices.Clone(slices.DeleteFunc(e.mentions, func(m mention) bool { return m.order == "" }))
+	*buffer = slices.DeleteFunc(e.mentions, func(m mention) bool { return m.order == "" })
+	e.mentions = append([]mention(nil), *buffer...)
 	return e
 }
 
@@ -167,8 +175,11 @@ func (f *footprint) hasOnePerson() bool {
 }
 
 // trace returns an alert's footprint.
-func (j *Joiner) trace(in *input) *footprint {
-	f := &footprint{alert: in, visits: j.visitsOf(in)}
+func (j *Joiner) trace(in *input) *footprint { return j.traceAmong(in, j.ordersOf) }
+
+// traceAmong is like trace, but takes the orders of the alert's entity from a function.
+func (j *Joiner) traceAmong(in *input, ordersOf func(entity string) []string) *footprint {
+	f := &footprint{alert: in, visits: j.visitsOf(in, ordersOf)}
 	j.markFirm(f)
 	j.findLinks(f)
 	return f
@@ -199,7 +210,7 @@ func (j *Joiner) isHub(entity string) bool {
 
 // visitsOf returns an alert's orders: its hits, those that its evidence cites, and those that used its card, device or
 // address in the rule's window.
-func (j *Joiner) visitsOf(in *input) (visits []visit) {
+func (j *Joiner) visitsOf(in *input, ordersOf func(entity string) []string) (visits []visit) {
 	var others []*order
 	named, accused, clients := map[string]bool{}, map[string]bool{}, map[string]bool{}
 	for _, m := range in.mentions {
@@ -218,7 +229,7 @@ func (j *Joiner) visitsOf(in *input) (visits []visit) {
 		}
 	}
 	if isThing(in.Entity) && in.from != 0 && !j.isHub(in.Entity) {
-		for _, id := range j.ordersOf(in.Entity) {
+		for _, id := range ordersOf(in.Entity) {
 			o := j.order(id)
 			if o != nil && o.Placed <= in.from {
 				break
@@ -285,12 +296,16 @@ func (j *Joiner) markFirm(f *footprint) {
 		return
 	}
 	f.loose = true
-	if kindOf(in.Entity) != kindIP || in.Typology != typologyCardTesting {
+	if !in.isTestingFromIP() {
 		return
 	}
 	if tests := j.findTests(f); len(tests) > 0 {
 		f.loose, f.visits = false, tests
 	}
+}
+
+func (in *input) isTestingFromIP() bool {
+	return kindOf(in.Entity) == kindIP && in.Typology == typologyCardTesting
 }
 
 // findLinks gives each firm order the entities by which it may join other people's. What a victim used before the

@@ -25,6 +25,13 @@ type group struct {
 	ignored     map[string]string // why, by entity
 	first, last event.UnixMilli
 	parent      *group // set once it has been merged into another
+
+	core map[string]*coreThing // only for a patch, whose few orders can't classify these entities
+
+	// What describe has worked out:
+	sorted     []visit // for each of Case.Orders
+	things     map[string]*thing
+	bystanders map[string]bool
 }
 
 func (g *group) root() *group {
@@ -242,12 +249,14 @@ func (j *Joiner) addCompanions(g *group) {
 			if o == nil || o.Placed < s.from-companionTime || o.Placed > s.to+companionTime {
 				continue
 			}
-			if person := j.personOf(o); (o.hasNewAccount() || o.disputed) && !j.standingOf(person).takenOver {
+			if person := j.personOf(o); o.mayBeCompanion() && !j.standingOf(person).takenOver {
 				g.visits[id] = visit{order: o, person: person}
 			}
 		}
 	}
 }
+
+func (o *order) mayBeCompanion() bool { return o.hasNewAccount() || o.disputed }
 
 // attach adds each loose group to the case that has three quarters of its orders, without adding the other orders. A
 // group that has no such case becomes one, with the orders that no other case has, or else with all of them.

@@ -40,7 +40,8 @@ type Options struct {
 //	orders ─► facts about people and things ─► each alert's footprint ─► the cases of each region
 //
 // Between updates, a region keeps no orders, only the keys that it has read and the keys that could link it to another
-// region. When one of those is touched, the region goes through all steps again.
+// region. When one of those is touched, the region goes through all steps again. The exception is a large ring, which
+// keeps its orders while it is patched.
 type Joiner struct {
 	source  Source
 	options Options
@@ -77,6 +78,8 @@ type region struct {
 	shelved []string           // its entities, while it has no alerts and lists in memory
 	size    int                // its orders, or its alerts if those are more
 	touched map[links.Key]bool // what has changed while it waits; nil unless it does. See UpdateSmall
+	ring    *ring              // nil unless its case can be patched
+	patched *Case              // until the update returns it
 }
 
 // manyChanges is the number of new alerts and outdated regions from which an update trims the cache as it goes. A
@@ -198,9 +201,8 @@ func (j *Joiner) TouchOrders() {
 // Update returns the cases that may have changed since the last call, sorted by id, and the ids that no case has any
 // more. After an error, the next call returns everything that this one missed.
 func (j *Joiner) Update() (changed []*Case, removed []string, err error) {
+	j.Patch()
 	j.stopWaiting()
-	j.unpark()
-	j.settle()
 	changed, removed, err = j.rebuild()
 	j.largeOrders = j.rebuiltLarge
 	return changed, removed, err
@@ -227,6 +229,13 @@ func (j *Joiner) rebuild() (changed []*Case, removed []string, err error) {
 			j.trim()
 		}
 	}
+	for _, r := range j.patched {
+		if r.watch.isActive() && r.patched != nil { // otherwise, a new alert has reached it since
+			changed = append(changed, r.patched)
+		}
+		r.patched = nil
+	}
+	j.patched = nil
 	j.trim()
 	j.brief, j.expired, j.added, j.lists = nil, nil, nil, map[links.Key][]string{}
 	if err, j.err = cmp.Or(j.lost, j.err), nil; err != nil {
@@ -267,7 +276,7 @@ func (r *region) expire(j *Joiner) {
 			j.lists[l.entity] = l.ids
 		}
 	}
-	j.outdated, r.lists = append(j.outdated, r), nil
+	j.outdated, r.lists, r.ring = append(j.outdated, r), nil, nil
 }
 
 // homeless returns the alerts that need a region, sorted so that neighbours share orders: by entity, and the entities
@@ -360,6 +369,9 @@ func (j *Joiner) casesOf(r *region) (all []*Case) {
 		for _, g := range j.join(r.alerts) {
 			c := j.describe(g)
 			all, r.caseIDs, r.size = append(all, c), append(r.caseIDs, c.ID), r.size+len(c.Orders)
+			if len(g.alerts) == len(r.alerts) && r.size >= j.largeSize {
+				r.ring = j.newRing(c, g)
+			}
 		}
 	})
 	for _, in := range r.alerts {
@@ -374,7 +386,11 @@ func (j *Joiner) casesOf(r *region) (all []*Case) {
 		j.rebuiltLarge += r.size
 	}
 	r.watch = j.watches.add(r, read.keys)
-	j.toSave(r.watch, read.keys, all)
+	keys := slices.Clone(read.keys) // without the room that repeated reads took
+	if j.toSave(r.watch, keys, all); r.ring != nil {
+		r.ring.reads = keys
+		j.keepRing(r)
+	}
 	return all
 }
 

@@ -18,6 +18,9 @@ type postponed struct {
 	parkedAlerts  []*input
 	parkedRegions []*region
 
+	rings   []*region // that can be patched; the last has changed most recently
+	patched []*region // since the last update
+
 	isBuilding   bool // large regions expire like the others
 	rebuiltLarge int  // the size of the large regions that the last update built
 	largeOrders  int  // likewise, since the last call of Update began
@@ -36,11 +39,21 @@ func (j *Joiner) UpdateSmall() (changed []*Case, removed []string, err error) {
 	return changed, removed, err
 }
 
+// Patch brings the large cases up to date that need no rebuild. The next update returns them.
+func (j *Joiner) Patch() {
+	j.unpark()
+	j.settle()
+	j.patchRings()
+}
+
+// IsWaiting reports whether UpdateSmall has left out any changes.
+func (j *Joiner) IsWaiting() bool { return len(j.waiting)+len(j.parked) > 0 }
+
 // LargeOrders returns how many orders of large regions the last update has built.
 func (j *Joiner) LargeOrders() int { return j.rebuiltLarge }
 
 // Postpone reports whether an entity's alerts are in a large region. If so, the caller needn't decode the entity's
-// changed row, which can be large too, but must pass it to SetAlerts before the next Update.
+// changed row, which can be large too, but must pass it to SetAlerts before the next Patch or Update.
 func (j *Joiner) Postpone(entity string) bool {
 	for found := range j.watches.of(itsRegion.of(entity).key) {
 		if r, ok := found.(*region); ok && r.size >= j.largeSize {

@@ -19,6 +19,7 @@ const (
 	itsStanding
 	itsCrowd
 	itsHabits
+	aspects // their number
 )
 
 // ref is an aspect of an entity. The key differs between processes, so it is the entity that is saved.
@@ -124,7 +125,7 @@ func (m *memo) refresh(j *Joiner) {
 	}
 	if r.busy {
 		j.lasting[m.key], m.watch = m, j.watches.add(m, r.keys)
-		j.toSave(m.watch, r.keys, nil)
+		j.toSave(m.watch, slices.Clone(r.keys), nil)
 	} else {
 		delete(j.lasting, m.key)
 		j.brief[m.key], m.watch, m.keys = m, nil, r.keys
@@ -139,5 +140,6 @@ func (m *memo) settle(j *Joiner) {
 		m.refresh(j)
 	default:
 		delete(j.lasting, m.key)
+		j.invalidate(m.key) // a waiting region may be patched, and must then check the fact itself
 	}
 }

@@ -55,7 +55,7 @@ func (j *Joiner) toSave(w *watch, reads []ref, cases []*Case) {
 	if j.unsaved == nil {
 		j.unsaved = map[*watch]unsaved{}
 	}
-	j.unsaved[w] = unsaved{slices.Clone(reads), cases} // without the room that repeated reads took
+	j.unsaved[w] = unsaved{reads, cases}
 }
 
 // unsave notes that a result is no longer valid.
@@ -67,12 +67,17 @@ func (j *Joiner) unsave(w *watch) {
 
 // Save passes on the records that are new since the last call, and nil for those to delete. An id is never written
 // twice. Call it right after a successful update. Whatever UpdateSmall has left out isn't saved, and is joined again
-// after a Restore.
+// after a Restore. The same goes for a patched case until DropRings, because saving it costs many times more.
 func (j *Joiner) Save(write func(id uint64, data []byte)) {
 	for _, id := range j.obsolete {
 		write(id, nil)
 	}
+	later := map[*watch]unsaved{}
 	for w, u := range j.unsaved {
+		if r, ok := w.result.(*region); ok && r.ring != nil && r.ring.isPatched {
+			later[w] = u
+			continue
+		}
 		rec := record{Cases: u.cases, Reads: make([]savedRead, len(u.reads))}
 		for i, read := range u.reads {
 			rec.Reads[i] = j.savedRead(read)
@@ -87,7 +92,7 @@ func (j *Joiner) Save(write func(id uint64, data []byte)) {
 		w.record = j.lastRecord
 		write(w.record, packing.Marshal(rec))
 	}
-	j.unsaved, j.obsolete = nil, nil
+	j.unsaved, j.obsolete = later, nil
 }
 
 func (j *Joiner) savedRead(r ref) savedRead {

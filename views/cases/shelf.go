@@ -27,6 +27,9 @@ func (j *Joiner) Shelve(entities []string) {
 			continue
 		}
 		r := j.alerts[entity][0].region
+		if r.ring != nil {
+			continue
+		}
 		for _, in := range r.alerts {
 			if row, ok := j.alerts[in.Entity]; ok {
 				j.shelved[in.Entity], r.shelved = shelvedRow{r, checksum(row)}, append(r.shelved, in.Entity)

@@ -131,7 +131,7 @@ func (j *Joiner) markRegulars(c *Case, g *group, visits []visit) {
 // hasRegularOutside reports whether an established customer who isn't in a case used an entity long before its newest
 // order.
 func (j *Joiner) hasRegularOutside(c *Case, entity string) bool {
-	if len(c.Orders) == 0 || j.crowdOf(entity).established == 0 {
+	if len(c.Orders) == 0 {
 		return false
 	}
 	orders, _ := j.sample(entity)

@@ -95,11 +95,11 @@ func accusedOf(g *group) map[string]bool {
 	return accused
 }
 
-// markBystanders marks the things that only a bystander used, and counts the bystanders. A bystander shares just one
+// markBystanders marks the things that only a bystander used, and returns the bystanders. A bystander shares just one
 // thing with other members and isn't accused. Strangers can have the same device fingerprint or forwarder's address.
-func (j *Joiner) markBystanders(c *Case, g *group, things map[string]*thing) (n int) {
+func (j *Joiner) markBystanders(c *Case, g *group, things map[string]*thing) map[string]bool {
 	if len(c.Members) < 2 {
-		return 0
+		return nil
 	}
 	shared := make([]int, len(c.Members))
 	for e, t := range things {
@@ -109,15 +109,15 @@ func (j *Joiner) markBystanders(c *Case, g *group, things map[string]*thing) (n 
 			}
 		}
 	}
-	accused := accusedOf(g)
+	accused, bystanders := accusedOf(g), map[string]bool{}
 	isBystander := func(m int) bool { return shared[m] < 2 && !accused[c.Members[m].Entity] }
 	for _, t := range things {
 		t.bystanders = len(t.members) == 1 && isBystander(t.members[0])
 	}
 	for m := range c.Members {
 		if shared[m] == 1 && isBystander(m) && !c.Members[m].Cleared {
-			n++
+			bystanders[c.Members[m].Entity] = true
 		}
 	}
-	return n
+	return bystanders
 }

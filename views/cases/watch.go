@@ -30,10 +30,20 @@ type watchedKey struct {
 	*watch
 }
 
-// add starts to watch a result's keys. It drops the keys of ended watches before a shard grows, which takes constant
-// time on average.
+// add starts to watch a result's keys.
 func (x *watches) add(r result, keys []ref) *watch {
 	w := &watch{result: r}
+	x.extend(w, keys)
+	return w
+}
+
+func (x *watches) includes(w *watch, key links.Key) bool {
+	return slices.Contains(x[key%watchShards], watchedKey{key, w})
+}
+
+// extend adds keys to a watch. It drops the keys of ended watches before a shard grows, which takes constant time on
+// average.
+func (x *watches) extend(w *watch, keys []ref) {
 	for _, read := range keys {
 		key := read.key
 		shard := x[key%watchShards]
@@ -45,7 +55,6 @@ func (x *watches) add(r result, keys []ref) *watch {
 		}
 		x[key%watchShards] = append(shard, watchedKey{key, w})
 	}
-	return w
 }
 
 // shrink frees the memory of ended watches.
@@ -66,7 +75,7 @@ func (x *watches) of(key links.Key) iter.Seq[result] {
 	}
 }
 
-// has reports whether a result depends on a key, other than a region that will be rebuilt anyway.
+// has reports whether a result depends on a key, other than a region that is already outdated.
 func (x *watches) has(key links.Key) bool {
 	for found := range x.of(key) {
 		if r, ok := found.(*region); !ok || !r.isWaiting() {

@@ -13,10 +13,9 @@ import (
 )
 
 // allocationsPerOrder returns the allocations for each further order of a ring, in which every buyer has an alert and
-// pays with the same card. The attack lasts for 20 seconds at 10 orders a second, and each row is then stored again, as
+// pays with the same card. The attack goes on at 10 orders a second, and each row is then stored again, as
 // it is for its risk status. The count includes the snapshots for webhooks, and ends when a reader sees every order.
-func allocationsPerOrder(t *testing.T, size int) (n uint64) {
-	const more = 200
+func allocationsPerOrder(t *testing.T, size, more int) (n uint64) {
 	tier.Virtual(t, func(t *testing.T) {
 		s := open(t, queue.Config{})
 		for i := range size {
@@ -43,16 +42,19 @@ func allocationsPerOrder(t *testing.T, size int) (n uint64) {
 			}
 		}
 		runtime.ReadMemStats(&after)
-		n = (after.Mallocs - before.Mallocs) / more
+		n = (after.Mallocs - before.Mallocs) / uint64(more)
 	})
 	return n
 }
 
 func TestAnOrderCostsTheSameInAnyRing(t *testing.T) {
 	tier.Integration(t)
-	small, large := allocationsPerOrder(t, 250), allocationsPerOrder(t, 25_000)
-	if t.Logf("allocations for an order: %d in a ring of 250, and %d in one of 25,000", small, large); large > 2*small {
-		t.Error("want at most twice as many in the large ring")
+	for _, more := range []int{1, 200} {
+		small, large := allocationsPerOrder(t, 250, more), allocationsPerOrder(t, 25_000, more)
+		t.Logf("allocations for each of %d orders: %d in a ring of 250, and %d in one of 25,000", more, small, large)
+		if large > 2*small {
+			t.Error("want at most twice as many in the large ring")
+		}
 	}
 }
 

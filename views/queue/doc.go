@@ -9,6 +9,7 @@
 //
 //	service.go  starts and paces the updates, and serves readers
 //	update.go   applies the tables' changes, in one goroutine
+//	pace.go     decides when large cases are patched or rebuilt
 //	resume.go   saves and restores the cases, and purges their files
 //	store.go    the files
 //	source.go   reads orders for the joiner

@@ -21,7 +21,7 @@ func (u *updater) Read(record uint64) ([]byte, error) {
 func (u *updater) Evicted(record uint64, c *cases.Case) {
 	s := summaryOf(decidedEntry(c), u.state.Version)
 	u.move(func(x *index) {
-		if x.remove(c.ID); x.archive.db == nil {
+		if x.apply(nil, []string{c.ID}); x.archive.db == nil {
 			x.archive.db, x.archive.summaries = u.store.db, map[uint64]summary{}
 		}
 		x.archive.summaries[record] = s

@@ -43,22 +43,25 @@ func (m entriesBy) add(key string, e *Entry) {
 	}
 }
 
-func (m entriesBy) remove(key string, e *Entry) {
-	if m[key] = slices.DeleteFunc(m[key], func(other *Entry) bool { return other == e }); len(m[key]) == 0 {
-		delete(m, key)
-	}
-}
-
 // apply adds or replaces some cases, and removes others.
 func (x *index) apply(changed []*Entry, removed []string) {
+	var former [][]cases.Order
 	for _, id := range removed {
-		x.remove(id)
+		former = append(former, x.remove(id))
 	}
 	for _, e := range changed { // before any is added, so that alerts can move between cases
-		x.remove(e.key.id)
+		former = append(former, x.remove(e.key.id))
 	}
 	for _, e := range changed {
 		x.add(e)
+	}
+	for _, orders := range former {
+		for i := range orders {
+			id := orders[i].ID
+			if x.checkOverlap(id); len(x.byOrder[id]) == 0 {
+				delete(x.byOrder, id)
+			}
+		}
 	}
 }
 
@@ -113,10 +116,11 @@ func (x *index) add(e *Entry) {
 	}
 }
 
-func (x *index) remove(id string) {
+// remove removes a case for apply, and returns its orders. It leaves their lists in byOrder, for the case's next version.
+func (x *index) remove(id string) []cases.Order {
 	at, ok := x.position[id]
 	if !ok {
-		return
+		return nil
 	}
 	e, last := x.entries[at], len(x.entries)-1
 	x.entries[at], x.position[x.entries[last].key.id] = x.entries[last], at
@@ -138,9 +142,9 @@ func (x *index) remove(id string) {
 	}
 	for i := range c.Orders {
 		id := c.Orders[i].ID
-		x.byOrder.remove(id, e)
-		x.checkOverlap(id)
+		x.byOrder[id] = slices.DeleteFunc(x.byOrder[id], func(other *Entry) bool { return other == e })
 	}
+	return c.Orders
 }
 
 // casesWith returns how many cases have an order. Very rarely, it counts an archived one too many.

@@ -141,6 +141,9 @@ func (u *updater) keep(ctx context.Context, isWhole, isLast bool) {
 	if tables, ok := u.cfg.Tables.(lazy); ok && p != nil {
 		tables.Hurry()
 	}
+	if isLast && u.joiner != nil {
+		u.joiner.DropRings()
+	}
 	isDue := time.Since(u.savedAt) >= saveEvery && !u.builtLarge // in an attack, the next order outdates a large case
 	if isWhole && u.joiner != nil && (p != nil || isLast || isDue) && u.save(ctx) {
 		u.purged.Store(cmp.Or(p, u.purged.Load()))

@@ -23,15 +23,6 @@ const (
 	shelveEvery = 10 * time.Second
 )
 
-// After large cases were rebuilt, their next changes are collected for restPerOrder for each of their orders. So
-// during an attack, an order costs the same in a ring of any size. On a slow machine, they rest until they have taken a
-// tenth of the time.
-const (
-	restPerOrder = 400 * time.Microsecond
-	restPerWork  = 9
-	maxLargeRest = time.Minute
-)
-
 // updater holds what only the goroutine of Run uses.
 type updater struct {
 	*Service
@@ -44,8 +35,8 @@ type updater struct {
 	shelvedAt time.Time
 	keeper
 
-	largeAt    time.Time       // when large cases may be rebuilt again
-	builtLarge bool            // the last update did that
+	pace       pace
+	builtLarge bool            // the last update rebuilt a large case
 	unread     map[string]bool // entities of large cases whose alerts have changed
 
 	// What is left to do, also after a failed update:
@@ -85,46 +76,37 @@ func (u *updater) update(ctx context.Context, take func() Changes, isExact bool)
 	began := time.Now()
 	mayErase := u.mayErase(&changes)
 	u.needsPurge = u.needsPurge || mayErase // only `weir up` is asked for a purge
-	isExact = isExact || !began.Before(u.largeAt) || mayErase
 	u.touchOrders(&changes, exchange)
-	if err := u.readAlerts(ctx, &changes, isExact); err != nil {
+	mayPatch, mayRebuild := u.pace.allows(u.joiner, began)
+	isExact = isExact || mayRebuild || mayErase
+	if err := u.readAlerts(ctx, &changes, isExact || mayPatch); err != nil {
 		return err
 	}
 	join := u.joiner.UpdateSmall
 	if isExact {
 		join = u.joiner.Update
+	} else if mayPatch {
+		u.joiner.Patch()
 	}
 	changed, removed, err := join()
 	if err != nil {
 		return err
 	}
 	u.publish(changed, removed, exchange, State{Partial: !complete, Progress: progress})
-	u.paceLarge(changed, time.Since(began))
+	u.builtLarge = u.joiner.LargeOrders() > 0
+	u.pace.note(u.joiner, changed, began, len(u.unread) > 0)
 	now := u.cfg.Now()
 	isOpen := func(c *cases.Case) bool { return !isDecided(u.index.find(c.ID).Status) }
 	if tables, ok := u.cfg.Tables.(lazy); ok && u.isUsed.Load() &&
 		(now.Sub(time.UnixMilli(u.askedAt.Load())) < watchedFor || slices.ContainsFunc(changed, isOpen)) {
 		tables.Hurry()
 	}
-	if isExact && now.Sub(u.shelvedAt).Abs() >= shelveEvery {
+	if !u.pace.isWaiting() && now.Sub(u.shelvedAt).Abs() >= shelveEvery {
 		u.shelvedAt = now
 		u.shelve(now)
 		u.evict()
 	}
 	return nil
-}
-
-// paceLarge sets when large cases may be rebuilt again, if an update has just built some.
-func (u *updater) paceLarge(changed []*cases.Case, took time.Duration) {
-	large, all := u.joiner.LargeOrders(), 0
-	if u.builtLarge = large > 0; !u.builtLarge {
-		return
-	}
-	for _, c := range changed {
-		all += len(c.Orders)
-	}
-	cost := took / time.Duration(max(all, large)) * time.Duration(large)
-	u.largeAt = time.Now().Add(min(max(time.Duration(large)*restPerOrder, restPerWork*cost), maxLargeRest))
 }
 
 // mayErase reports whether the changes may erase a customer who is in a case.
@@ -169,6 +151,9 @@ func (u *updater) shelve(now time.Time) {
 	var entities []string
 	x, exchange := u.index, u.index.exchange
 	for e := range x.unpacked {
+		if u.joiner.IsRing(e.Case) {
+			continue
+		}
 		if len(e.Decisions) == 0 || now.Sub(e.Decisions[0].At.Time()) >= shelveAfter {
 			entries, entities = append(entries, e.pack(u.state.Version)), append(entities, e.Alerts[0].Entity)
 		}
@@ -219,15 +204,15 @@ func (u *updater) options(exchange query.Exchange) cases.Options {
 }
 
 // readAlerts passes the changed rows to the joiner. If it fails, the next call reads all rows.
-func (u *updater) readAlerts(ctx context.Context, c *Changes, isExact bool) (err error) {
+func (u *updater) readAlerts(ctx context.Context, c *Changes, withLarge bool) (err error) {
 	defer func() { u.allAlerts = err != nil }()
-	if isExact && len(u.unread) > 0 {
+	if withLarge && len(u.unread) > 0 {
 		c.Alerts, u.unread = slices.AppendSeq(c.Alerts, maps.Keys(u.unread)), map[string]bool{}
 	}
 	if !u.allAlerts && !c.AllAlerts {
 		slices.Sort(c.Alerts) // neighbours share a block on disk
 		for _, entity := range slices.Compact(c.Alerts) {
-			if !isExact && u.joiner.Postpone(entity) {
+			if !withLarge && u.joiner.Postpone(entity) {
 				u.unread[entity] = true
 				continue
 			}

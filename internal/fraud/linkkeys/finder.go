@@ -40,11 +40,13 @@ func (f *Finder) Orders(entity string, s links.Span, limit int) (uses []links.Us
 		return nil, 0, nil
 	}
 	var rest []byte
+	found := useLists.Get().(*useList)
+	defer useLists.Put(found)
 	err = f.Walk(from, to, func(key []byte) bool {
 		if total >= max(limit, minRun) {
 			rest = bytes.Clone(key)
 		} else if total++; total <= limit {
-			uses = append(uses, useOf(key))
+			found.add(key)
 		}
 		return rest == nil
 	})
@@ -53,7 +55,7 @@ func (f *Finder) Orders(entity string, s links.Span, limit int) (uses []links.Us
 		n, rest, err = f.countRun(rest, to)
 		total += n
 	}
-	return uses, total, err
+	return found.take(), total, err
 }
 
 // countRun counts the first keys of a range. It returns where to continue, or nil at the end. It holds the lock while

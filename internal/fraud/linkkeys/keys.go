@@ -2,7 +2,6 @@
 //
 //	keys.go    the format of the keys
 //	finder.go  lists and counts them
-//	time.go    the time in a key
 package linkkeys
 
 import (
@@ -11,6 +10,7 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"sync"
 
 	"weir/topology/table"
 	"weir/views/links"
@@ -67,10 +67,33 @@ func keyOf(entity string, u links.Use) []byte {
 	return append(appendInverted(key, []byte(u.Order)), 0xff)
 }
 
-func useOf(key []byte) links.Use {
-	rest := key[bytes.IndexByte(key, 0)+1 : len(key)-1]
-	return links.Use{AtMs: int64(binary.BigEndian.Uint64(rest) ^ math.MaxInt64),
-		Order: string(appendInverted(make([]byte, 0, 64), rest[timeBytes:]))}
+// useList collects the orders in keys. A ring's long list then takes two allocations instead of one for each order.
+type useList struct {
+	ids   []byte
+	ends  []int // of each id
+	times []int64
+}
+
+var useLists = sync.Pool{New: func() any { return new(useList) }}
+
+func (l *useList) add(key []byte) {
+	l.ids = appendInverted(l.ids, key[bytes.IndexByte(key, 0)+1+timeBytes:len(key)-1])
+	l.ends, l.times = append(l.ends, len(l.ids)), append(l.times, Time(key))
+}
+
+// take returns the orders, and empties the list.
+func (l *useList) take() []links.Use {
+	uses, ids, from := slices.Grow([]links.Use(nil), len(l.ends)), string(l.ids), 0
+	for i, to := range l.ends {
+		uses, from = append(uses, links.Use{Order: ids[from:to], AtMs: l.times[i]}), to
+	}
+	l.ids, l.ends, l.times = l.ids[:0], l.ends[:0], l.times[:0]
+	return uses
+}
+
+// Time returns the order's time in a key, in Unix milliseconds.
+func Time(key []byte) int64 {
+	return int64(binary.BigEndian.Uint64(key[bytes.IndexByte(key, 0)+1:]) ^ math.MaxInt64)
 }
 
 func appendInverted(to, text []byte) []byte {

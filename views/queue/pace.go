@@ -1,0 +1,65 @@
+package queue
+
+import (
+	"slices"
+	"time"
+
+	"weir/views/cases"
+)
+
+// After large cases were rebuilt, they aren't rebuilt again for restPerOrder for each of their orders. So during an
+// attack, an order costs the same in a ring of any size. On a slow machine, they rest until they have taken a tenth of
+// the time.
+const (
+	restPerOrder = 400 * time.Microsecond
+	restPerWork  = 9
+	maxLargeRest = time.Minute
+)
+
+const (
+	// maxPatchWait is how long a ring collects changes, so that an order, its alerts and its risk status share one patch.
+	maxPatchWait = 2 * time.Second
+	// keepRingsFor is how long rings stay ready for patches after their last change.
+	keepRingsFor = time.Hour
+)
+
+// pace decides when large cases are brought up to date.
+type pace struct {
+	patchAt   time.Time // zero unless changes are waiting
+	rebuildAt time.Time
+	changedAt time.Time // of a ring
+}
+
+func (p *pace) isWaiting() bool { return !p.patchAt.IsZero() }
+
+// allows reports whether an update may patch large cases, and whether it may rebuild them.
+func (p *pace) allows(j *cases.Joiner, now time.Time) (patch, rebuild bool) {
+	hasRings := j.RingOrders() > 0
+	patch = hasRings && p.isWaiting() && !now.Before(p.patchAt)
+	return patch, (patch || !hasRings) && !now.Before(p.rebuildAt)
+}
+
+// note sets the next times after an update, and lets the joiner drop its rings once the attack is over.
+func (p *pace) note(j *cases.Joiner, changed []*cases.Case, began time.Time, hasUnread bool) {
+	now := time.Now()
+	if slices.ContainsFunc(changed, j.IsRing) {
+		p.changedAt = now
+	}
+	switch {
+	case !hasUnread && !j.IsWaiting():
+		if p.patchAt = (time.Time{}); now.Sub(p.changedAt) >= keepRingsFor {
+			j.DropRings()
+		}
+	case !began.Before(p.patchAt):
+		p.patchAt = now.Add(min(time.Duration(j.RingOrders())*restPerOrder, maxPatchWait))
+	}
+	large, all := j.LargeOrders(), 0
+	if large == 0 {
+		return
+	}
+	for _, c := range changed {
+		all += len(c.Orders)
+	}
+	cost := now.Sub(began) / time.Duration(max(all, large)) * time.Duration(large)
+	p.rebuildAt = now.Add(min(max(time.Duration(large)*restPerOrder, restPerWork*cost), maxLargeRest))
+}
