@@ -232,11 +232,12 @@ func (p *patch) pickAnchors() {
 	}
 }
 
+// unchanged returns a spoke that can be an anchor, or nil.
 func (p *patch) unchanged(id string) *spoke {
-	if p.changed[id] != nil {
-		return nil
+	if s := p.ring.spoke(id); s != nil && s.firm && p.changed[id] == nil {
+		return s
 	}
-	return p.ring.spoke(id)
+	return nil
 }
 
 // certainTest returns an unchanged spoke of an alert that findTests would pick whatever the usual total is, or nil.
@@ -302,13 +303,36 @@ func (p *patch) smallGroup() *group {
 			return nil
 		}
 	}
-	for id, o := range p.changed {
-		if !g.visits[id].firm && (p.ring.spoke(id) != nil || o.mayBeCompanion()) {
+	if !p.addCompanions(g, windows) {
+		return nil
+	}
+	for id := range p.changed { // the counts that keep the ring together must not fall
+		v, isIn := g.visits[id]
+		if old := p.ring.spoke(id); old != nil && (!isIn || old.firm && !v.firm) {
 			return nil
 		}
 	}
 	g.alerts = append(g.alerts, loose...)
 	return g
+}
+
+// addCompanions is like Joiner.addCompanions, but fails for an order that isn't close in time to an anchor.
+func (p *patch) addCompanions(g *group, windows map[string][]string) bool {
+	anchors := slices.Collect(maps.Values(p.anchors))
+	for e, ids := range windows {
+		for _, id := range ids {
+			o := p.changed[id]
+			if o == nil || g.visits[id].firm || !isCardOrDevice(e) || !o.mayBeCompanion() {
+				continue
+			}
+			isClose := func(a *order) bool { return max(a.Placed-o.Placed, o.Placed-a.Placed) <= companionTime }
+			if !slices.ContainsFunc(anchors, isClose) {
+				return false
+			}
+			g.visits[id] = visit{order: o, person: p.j.personOf(o)}
+		}
+	}
+	return true
 }
 
 // isAnchored reports whether an alert on the core treats the picked spokes as it would among all its orders.
@@ -375,7 +399,7 @@ func (p *patch) commit(c *Case, g *group) {
 		if r.visits[i] = v; g.bystanders[v.person] {
 			r.bystanders++
 		}
-		r.addSpoke(&spoke{v.order, g.bystanders[v.person]})
+		r.addSpoke(&spoke{v, g.bystanders[v.person]})
 		delete(p.changed, id)
 	}
 	for e, ids := range p.lists {

@@ -26,7 +26,7 @@ type ring struct {
 	uses   []int  // Member.Uses of every spoke
 
 	spokes  map[links.Key]*spoke // by their order, and by each of their own entities
-	count   int                  // of spokes
+	count   int                  // of firm spokes
 	cited   map[string]bool      // the orders of alerts that are neither on the core nor about just one order
 	outside []string             // the orders that use the core, but aren't in the case
 	loose   map[string]bool      // see footprint.loose; by the id of each alert on the core
@@ -43,7 +43,7 @@ type coreThing struct {
 }
 
 type spoke struct {
-	*order
+	visit       // not firm for a companion
 	isBystander bool
 }
 
@@ -78,11 +78,11 @@ func (j *Joiner) newRing(c *Case, g *group) *ring {
 			continue
 		}
 		v := r.visits[m.Orders[0]]
-		if r.count == 0 {
+		if len(r.spokes) == 0 {
 			r.client, r.uses = r.clientKind(v.order), m.Uses
 		}
-		if v.firm && !slices.ContainsFunc(v.entities, isShared) && j.isSpoke(r, v.order) {
-			r.addSpoke(&spoke{v.order, g.bystanders[v.person]})
+		if !slices.ContainsFunc(v.entities, isShared) && j.isSpoke(r, v.order) {
+			r.addSpoke(&spoke{v, g.bystanders[v.person]})
 		}
 	}
 	if !j.isCoreStable(r) || !r.isBrief() {
@@ -181,7 +181,7 @@ func (in *input) isOnlyAbout(o *order) bool {
 func isFalsePositive(in *input) bool { return in.Status == alert.FalsePositive }
 
 func (r *ring) addSpoke(s *spoke) {
-	if r.spoke(s.ID) == nil {
+	if old := r.spoke(s.ID); s.firm && (old == nil || !old.firm) {
 		r.count++
 	}
 	for _, e := range r.ownEntities(s.order) {
