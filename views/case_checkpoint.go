@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/internal/support/changelog"
+	"weir/topology/logic"
 	rows "weir/topology/table"
 	"weir/views/links"
 	"weir/views/query"
@@ -172,7 +173,7 @@ func (c *caseReplay) Restart(_ context.Context, p *changelog.Position, why strin
 }
 
 func (c *caseReplay) Add(r *kgo.Record) (isFull bool) {
-	if len(r.Key) == 0 || r.Key[0] == 0 {
+	if len(r.Key) == 0 || logic.IsReserved(string(r.Key)) {
 		return false
 	}
 	c.touch("order:" + string(r.Key))

@@ -125,7 +125,7 @@ func (t caseTables) EachAlerts(ctx context.Context, fn func(entity string, row *
 }
 
 func (t caseTables) Alerts(entity string) (*rows.Case, error) {
-	row, err := t.alerts.Case(entity)
+	row, err := t.alerts.shared(entity)
 	if errors.As(err, new(*brokenError)) {
 		return nil, nil
 	}
