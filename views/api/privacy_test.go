@@ -110,7 +110,8 @@ func (privateAnswers) Get(id string) (*assessment.Record, error) {
 	return &assessment.Record{
 		Assessment: assessment.Assessment{ID: id, OrderID: "o-1", At: noon, Action: assessment.Review,
 			Reasons: []assessment.Reason{reason}, Shadow: []assessment.Reason{reason}},
-		Asked: assessment.Asked{Entities: []string{"card:SECRET-card", "ip:SECRET-ip"}}}, nil
+		Asked: assessment.Asked{Entities: []string{"card:SECRET-card", "ip:SECRET-ip"},
+			Groups: []string{"email_domain:SECRET-domain"}}}, nil
 }
 
 func (p privateAnswers) List(*assessments.Filter) (*assessments.List, error) {

@@ -234,8 +234,12 @@ func TestEraseFindsGuestsAndCards(t *testing.T) {
 		{byEmail, "o-2", "email:hash-3", false},
 	} {
 		r := answer("a", c.order, noon, assessment.Approve)
-		r.Asked.Entities = strings.Fields(c.entities)
-		if got := Erase(c.request, &kgo.Record{Value: must(json.Marshal(r))}) != nil; got != c.want {
+		r.Asked.Entities, r.Asked.Groups = strings.Fields(c.entities), []string{"email_domain:family.example"}
+		erased := Erase(c.request, &kgo.Record{Value: must(json.Marshal(r))})
+		if erased != nil && strings.Contains(string(erased.Value), "family.example") {
+			t.Errorf("order %s with %s keeps its email domain", c.order, c.entities)
+		}
+		if got := erased != nil; got != c.want {
 			t.Errorf("order %s with %s: got %t, want %t", c.order, c.entities, got, c.want)
 		}
 	}

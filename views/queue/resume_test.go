@@ -342,6 +342,48 @@ func TestADecisionNeverSeesAnOutdatedRing(t *testing.T) {
 	})
 }
 
+func TestAPatchedRingOutlivesARestartAndAQuietNight(t *testing.T) {
+	tier.Virtual(t, func(t *testing.T) {
+		s, placed := newLastingShop(t), 0
+		grow := func(n int) {
+			for range n {
+				placed++
+				id, at := fmt.Sprint(placed), noon.Add(time.Duration(placed)*time.Second)
+				s.place("o-"+id, queuetest.Order("c-"+id, "ring", 1_00, at))
+				s.put(queuetest.Alert(id, "velocity", "customer:c-"+id, at, "o-"+id))
+			}
+		}
+		attack := func() {
+			for range 2 { // after a restart, the first order needs a rebuild
+				grow(1)
+				time.Sleep(3 * time.Second)
+				if e, _, _ := s.service.Find(t.Context(), "k-1"); len(e.Orders) != placed {
+					t.Fatalf("a reader sees %d of %d orders", len(e.Orders), placed)
+				}
+			}
+		}
+		restart := func(when string) {
+			s.stop()
+			if s.start(); s.reads.Load() != 0 {
+				t.Errorf("%s, %d orders were read", when, s.reads.Load())
+			}
+			s.expectFreshCases(when)
+		}
+		grow(300)
+		s.start()
+		attack()
+		restart("after a shutdown")
+		attack()
+		time.Sleep(61 * time.Minute)
+		crashed := filepath.Join(t.TempDir(), "cases")
+		if err := os.CopyFS(crashed, os.DirFS(s.cfg.Dir)); err != nil {
+			t.Fatal(err)
+		}
+		s.cfg.Dir = crashed
+		restart("after a quiet hour and a crash")
+	})
+}
+
 func TestTheFirstRequestAfterAProbeSeesCurrentCases(t *testing.T) {
 	tier.Virtual(t, func(t *testing.T) {
 		s := open(t, queue.Config{})
