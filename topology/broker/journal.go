@@ -39,6 +39,8 @@ type journal struct {
 	size    int64
 	torn    bool // a frame is missing, so no other may follow before a checkpoint
 
+	spare, encoded []byte // the last frame's buffers, for reuse under syncing
+
 	mu       sync.Mutex
 	failure  error
 	frame    []byte // entries that aren't in the file yet
@@ -123,7 +125,7 @@ func (j *journal) await() error {
 func (j *journal) writeFrame() error {
 	j.mu.Lock()
 	entries, first, due, err := j.frame, j.uncopied, j.due.Load(), j.failure
-	j.frame, j.uncopied = nil, pathSet{}
+	j.frame, j.spare, j.uncopied = j.spare[:0], entries, pathSet{}
 	if len(first) > 0 {
 		for name, isFolder := range j.unsynced {
 			if _, uncopied := first[name]; uncopied || isFolder {
@@ -133,12 +135,12 @@ func (j *journal) writeFrame() error {
 		}
 	}
 	j.mu.Unlock()
-	frame := encodeFrame(j.size, entries)
+	j.encoded = encodeFrame(j.encoded, j.size, entries)
 	if err == nil {
 		err = first.sync(j.dir)
 	}
 	if err == nil {
-		_, err = j.file.WriteAt(frame, j.size)
+		_, err = j.file.WriteAt(j.encoded, j.size)
 	}
 	if err == nil {
 		err = statefile.Sync(j.file)
@@ -150,7 +152,7 @@ func (j *journal) writeFrame() error {
 		maps.Copy(j.unsynced, first)
 		return j.noteSync(err)
 	}
-	j.size += int64(len(frame))
+	j.size += int64(len(j.encoded))
 	j.durable.Store(due)
 	return nil
 }
@@ -178,7 +180,7 @@ func (j *journal) empty() error {
 	if err := errors.Join(j.file.Truncate(0), statefile.Sync(j.file)); err != nil {
 		return j.fail(err)
 	}
-	j.size, j.torn, j.frame = 0, false, nil
+	j.size, j.torn, j.frame = 0, false, j.frame[:0]
 	clear(j.undoable)
 	clear(j.unsynced)
 	clear(j.uncopied)

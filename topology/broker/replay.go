@@ -45,8 +45,9 @@ func (e journalEntry) appendTo(dst []byte) []byte {
 // A frame holds the entries of one sync, after a checksum, its own position in the journal, and their length.
 const frameHeader = 12
 
-func encodeFrame(at int64, entries []byte) []byte {
-	frame := append(make([]byte, frameHeader, frameHeader+len(entries)), entries...)
+// encodeFrame overwrites the buffer, and grows it if necessary.
+func encodeFrame(buffer []byte, at int64, entries []byte) []byte {
+	frame := append(append(buffer[:0], make([]byte, frameHeader)...), entries...)
 	binary.LittleEndian.PutUint32(frame[4:], uint32(at))
 	binary.LittleEndian.PutUint32(frame[8:], uint32(len(entries)))
 	binary.LittleEndian.PutUint32(frame, crc32.Checksum(frame[4:], castagnoli))
