@@ -1,6 +1,8 @@
 package alerts
 
 import (
+	"slices"
+
 	"weir/topology/event"
 	"weir/topology/logic"
 	"weir/topology/table"
@@ -8,7 +10,7 @@ import (
 
 // Each step decodes and encodes the entity's whole row. Once a row reaches largeRow bytes, up to maxBatch consecutive
 // findings share one step, which keeps the cost per finding roughly constant in a burst. Smaller rows apply findings
-// one at a time and publish every change.
+// one at a time and publish every change, until an abridged finding reveals a burst.
 const (
 	largeRow = 16 << 10
 	maxBatch = 1000
@@ -22,8 +24,8 @@ type batch struct {
 	sentAt   event.UnixMilli // timestamp of the newest record
 }
 
-// enqueue adds a finding to its partition's batch. It applies the batch at once, unless the row is large and more
-// findings follow.
+// enqueue adds a finding to its partition's batch. It applies the batch at once, unless more findings follow
+// in a burst or for a large row.
 func (s *processor) enqueue(p logic.Input, r *logic.Record, f *table.Finding) error {
 	if b := s.batches[p.Number()]; b != nil && b.key != r.Key {
 		if err := s.flush(p); err != nil {
@@ -40,6 +42,9 @@ func (s *processor) enqueue(p logic.Input, r *logic.Record, f *table.Finding) er
 	}
 	b.findings, b.sentAt = append(b.findings, f), max(b.sentAt, r.Timestamp)
 	if r.More && len(b.findings) < maxBatch {
+		if len(b.findings) > 1 || slices.ContainsFunc(f.Predicates, isAbridged) {
+			return nil
+		}
 		if stored, err := p.Get(r.Key); err != nil || len(stored) >= largeRow {
 			return err
 		}
@@ -47,6 +52,9 @@ func (s *processor) enqueue(p logic.Input, r *logic.Record, f *table.Finding) er
 	s.batches[p.Number()] = nil
 	return s.update(p, b.key, b.input(), b.rules, len(b.findings) == 1)
 }
+
+// isAbridged reports whether a predicate cites only the newest of a burst's events.
+func isAbridged(p *table.Predicate) bool { return len(p.Events) == 1 && p.EventsTotal > fewHits }
 
 // flush applies the partition's buffered findings, if there are any.
 func (s *processor) flush(p logic.Input) error {

@@ -131,7 +131,7 @@ func decode(row *table.Case, data []byte, copies bool, decoderOf hitDecoder) err
 			return err
 		}
 		decodeHit := decoderOf(a, hits)
-		a.HitsKept = make([]*table.HitRef, 0, hits)
+		a.HitsKept = make([]*table.HitRef, 0, hits+fewHits) // with room for those that a step adds
 		return eachField(encoded, func(number protowire.Number, _, content []byte) error {
 			if number != alertHitsKept {
 				return nil

@@ -240,7 +240,7 @@ func (s *step) carry(links []link, old map[*table.Alert]former, taken map[*table
 func (s *step) fill(a *table.Alert, r *rule.Rule, links []link, old map[*table.Alert]former, others []*table.Alert) {
 	was, existed := old[a]
 	folded, told, score := was.folded, a.Told, a.Score
-	a.HitsKept = make([]*table.HitRef, len(links))
+	a.HitsKept = slices.Grow(a.HitsKept[:0], len(links))[:len(links)]
 	for i, l := range links {
 		a.HitsKept[i] = l.ref
 	}

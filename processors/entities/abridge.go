@@ -11,12 +11,19 @@ import (
 // its score. completeEdges then sends full versions of the findings that an alert might show.
 const fewCited = 1
 
+// A burst is known early if the row already has MaxCited more events within burstWithin milliseconds. Findings on up to
+// burstLeadUp events stay whole even then, because the alert begins with one of them if its first match is withdrawn.
+const burstWithin, burstLeadUp = 10_000, 16
+
 // abridgedAbove returns how many events of a series a part's window can have before its findings are abridged. That is
 // the series' cap where an alert may come to show a finding that completeEdges can't complete: other parts of the
 // clause decide where the alert begins and ends, or the rule forbids judging an event again.
-func abridgedAbove(p *rule.Part, of *series) int64 {
-	if p.Of > 1 || p.Rule.Late == rule.CountOnly {
+func (s *scratch) abridgedAbove(p *rule.Part, of *series, m *moment) int64 {
+	switch later := int(m.obs) + MaxCited; {
+	case p.Of > 1 || p.Rule.Late == rule.CountOnly:
 		return int64(max(of.cap, MaxCited))
+	case later < len(s.refs) && s.refs[later].at-m.at <= burstWithin:
+		return burstLeadUp
 	}
 	return MaxCited
 }

@@ -112,10 +112,14 @@ func TestAlertsOnABurstShowFullExplanations(t *testing.T) {
 	j := &testJudge{parts: map[uint32]*rule.Part{1: {ID: 1, Of: 1, Kind: plan.Kind, Readings: []int{0},
 		Rule: &rule.Rule{ID: "r", State: rule.Live, Late: rule.Revise, Cooldown: cooldown}}}}
 	short := 0
-	for seed := range uint64(8) {
+	for seed := range uint64(12) {
 		rng := rand.New(rand.NewPCG(seed, 3))
-		facts := burstOf(rng, 300)
+		facts, speed := burstOf(rng, 300), 1
+		if seed >= 8 { // so dense that the burst is known early
+			speed = 10
+		}
 		for _, f := range facts {
+			f.AtMs /= int64(speed)
 			f.Gates = []table.Gate{{Part: 1, Score: uint8(rng.IntN(40)), About: []string{"", "ip:1"}[rng.IntN(2)],
 				Operands: []table.Operand{{Kind: table.OperandNumber, Bits: f64(250)}}}}
 		}
@@ -127,7 +131,7 @@ func TestAlertsOnABurstShowFullExplanations(t *testing.T) {
 			}
 		}
 		e := newEntity(j, plan, time.Hour)
-		for record := range slices.Chunk(arrival, 1+rng.IntN(30)) {
+		for record := range slices.Chunk(arrival, 1+rng.IntN(30)*speed) {
 			if err := e.send(record...); err != nil {
 				t.Fatal(err)
 			}

@@ -344,7 +344,7 @@ func (s *scratch) readings(p *rule.Part, m *moment) bool {
 			return false
 		}
 		s.values = append(s.values, x.value)
-		s.isBurst = s.isBurst || x.entries > abridgedAbove(p, &s.shape.series[all[i].Series])
+		s.isBurst = s.isBurst || x.entries > s.abridgedAbove(p, &s.shape.series[all[i].Series], m)
 	}
 	return true
 }
