@@ -9,8 +9,8 @@ import (
 )
 
 // Thrifty groups are tuned for a few events per second. With their tiny caches, a year of history would spend most of
-// its time reading rows back from LevelDB. So while a thrifty group is far behind its sources, the whole process
-// switches to bulk mode:
+// its time reading rows back from LevelDB. So while a thrifty group is far behind its sources, or keeps up with a long
+// history, the whole process switches to bulk mode:
 //
 //   - row and block caches grow;
 //   - records are compressed faster, and less;
@@ -47,9 +47,10 @@ func InBulk() bool {
 	return until != nil && time.Now().Before(*until)
 }
 
-// extendBulk starts or extends bulk mode, unless the memory limit is too low for it.
+// extendBulk starts or extends bulk mode, unless the memory limit is too low for it. During bulk mode, the limit
+// proves nothing, because the process lowers it itself.
 func extendBulk(now time.Time) {
-	if debug.SetMemoryLimit(-1) >= bulkMemory {
+	if InBulk() || debug.SetMemoryLimit(-1) >= bulkMemory {
 		bulkUntil.Store(new(now.Add(bulkLinger)))
 	}
 }

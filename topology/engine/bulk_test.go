@@ -55,6 +55,16 @@ func TestBulkModeGivesItsMemoryBack(t *testing.T) {
 	}
 }
 
+func TestBulkModeContinuesUnderItsOwnMemoryLimit(t *testing.T) {
+	t.Cleanup(endBulk)
+	start := time.Now().Add(time.Hour)
+	extendBulk(start)
+	defer debug.SetMemoryLimit(debug.SetMemoryLimit(bulkMemory - 1))
+	if extendBulk(start.Add(time.Second)); !bulkUntil.Load().After(start.Add(bulkLinger)) {
+		t.Error("bulk mode wasn't extended")
+	}
+}
+
 func TestOnlyRowsThatWereCommittedGetTombstones(t *testing.T) {
 	s, p := bulkStore(t), &promised{sent: map[string][]byte{}}
 	s.rt.spec.Bulk.FiresEarly = func(row []byte, _ event.UnixMilli) bool { return number(row) != 7 }

@@ -26,8 +26,9 @@ const (
 
 // headStart is what the previous commit has seen of the sources.
 type headStart struct {
-	newest event.UnixMilli
-	ends   int64 // the sum of their end offsets
+	newest  event.UnixMilli
+	ends    int64 // the sum of their end offsets
+	records int   // in all transactions with history
 }
 
 // hasHistory reports whether the transaction races through the past. Call it once for each commit.

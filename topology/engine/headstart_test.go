@@ -57,4 +57,13 @@ func TestACommitOfHistorySeesWhatHasArrivedMeanwhile(t *testing.T) {
 		input := g.horizon.input.Load()
 		return input != nil && input.reaches == 365*day && g.horizon.headStart.ends == 1
 	})
+	endBulk()
+	g.horizon.headStart.records = 0
+	for records := historyRecords; records <= farBehind; records += historyRecords {
+		at += day
+		p.Observe(c.in(), at)
+		if g.lookAhead(time.Now(), true); InBulk() != (records == farBehind) {
+			t.Errorf("after %d records of history, bulk mode is %t", records, InBulk())
+		}
+	}
 }

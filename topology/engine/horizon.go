@@ -56,6 +56,9 @@ func (g *generation) lookAhead(now time.Time, commitIsDue bool) {
 		backlogAt.Store(now.UnixMilli())
 	}
 	if g.rt.spec.EventTime == nil {
+		if g.rt.inBulk() && (g.timersLeft || g.backlog()) { // a later group can take much longer than the first
+			extendBulk(now)
+		}
 		return
 	}
 	isDue := isLong && now.Sub(h.lookedAt) >= horizonEvery
@@ -65,6 +68,9 @@ func (g *generation) lookAhead(now time.Time, commitIsDue bool) {
 		}
 		isDue = commitIsDue && g.behind()+int64(g.pending) >= farBehind
 		if commitIsDue && g.hasHistory(now) {
+			if h.headStart.records += g.pending; h.headStart.records >= farBehind {
+				extendBulk(now)
+			}
 			g.giveHeadStart()
 			isDue = true
 		}
