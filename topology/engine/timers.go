@@ -8,6 +8,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"slices"
+	"time"
 
 	"github.com/syndtr/goleveldb/leveldb"
 	lerrors "github.com/syndtr/goleveldb/leveldb/errors"
@@ -28,6 +29,10 @@ const (
 	sharedEntryBytes = deadlineKeyAt + 1 + 8 // without the stamp
 
 	maxShared = 256 // maximum rows per entry
+
+	// historySlack widens Spec.TimerSlack for past deadlines in bulk mode. A small shop's orders are minutes apart, so
+	// few of their rows would share an entry otherwise.
+	historySlack = 24 * time.Hour
 )
 
 const noDeadline = event.UnixMilli(math.MaxInt64)
@@ -84,8 +89,12 @@ func (s *Store) addTimers(w *rowWriter) (event.UnixMilli, error) {
 		return noDeadline, nil
 	}
 	if slack := s.rt.spec.TimerSlack; slack > 0 && len(w.timers) > maxShared {
+		inBulk, past := s.rt.inBulk(), event.UnixMilli(time.Now().Add(-historyAge-historySlack).UnixMilli())
 		for i := range w.timers {
-			w.timers[i].at = w.timers[i].at.RoundUp(slack)
+			t := &w.timers[i]
+			if t.at = t.at.RoundUp(slack); inBulk && t.at < past {
+				t.at = t.at.RoundUp(historySlack)
+			}
 		}
 	}
 	// The keys stay sorted, so that the rows of an entry are later read from neighbouring blocks.

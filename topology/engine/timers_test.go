@@ -214,3 +214,20 @@ func TestPostponedRowsFireOnce(t *testing.T) {
 	write()
 	fire(9, 2)
 }
+
+func TestOnlyPastDeadlinesWaitForTheEndOfTheirDay(t *testing.T) {
+	const rows, step = 2 * maxShared, day / 24 / 60
+	s, now := bulkStore(t), event.UnixMilli(time.Now().UnixMilli())
+	s.rt.spec.TimerSlack = time.Minute
+	for i := range event.UnixMilli(rows) {
+		_ = s.Set(fmt.Sprint("row", i), bytesOf(uint64(1+i*step)))
+	}
+	_ = s.Set("recent", bytesOf(uint64(now)))
+	writeOut(t, s)
+	if keys := expire(t, s, day); len(keys) != rows || len(s.fired.entries) != 2 {
+		t.Errorf("%d of %d rows expired, from %d entries", len(keys), rows, len(s.fired.entries))
+	}
+	if keys := expire(t, s, now+step); len(keys) != 1 {
+		t.Errorf("%v expired a minute after the recent deadline", keys)
+	}
+}
