@@ -31,3 +31,6 @@ const learningGarbage = 256 << 20
 
 // CollectForLearning tunes the garbage collector for building a table of training data.
 func CollectForLearning() { tuneGC(atLeast(processGC, learningGarbage)) }
+
+// CollectForImport tunes the garbage collector for sending files to another process, which needs only a small heap.
+func CollectForImport() { tuneGC(atLeast(100, 2*minGarbage)) }

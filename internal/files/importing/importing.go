@@ -15,6 +15,7 @@ import (
 	"weir/configs"
 	"weir/internal/app/env"
 	"weir/internal/app/node"
+	"weir/internal/app/tuning"
 	"weir/internal/operate/inspect"
 	"weir/internal/shops/ingest"
 	"weir/views/imports"
@@ -66,6 +67,7 @@ func (l Local) Import(ctx context.Context, run *imports.Command, paths []string,
 	}
 	run.Connect = func(ctx context.Context, send func(context.Context, *imports.Remote) error) error {
 		if to.URL != "" {
+			tuning.CollectForImport()
 			return send(ctx, to)
 		}
 		if run.IsNew { // otherwise it would get a demo shop; a folder in use is marked when it receives events
