@@ -80,3 +80,22 @@ func TestTheDirectoryFindsOldOrdersAmongRandomIDs(t *testing.T) {
 		must(t, s.Close())
 	}
 }
+
+func TestAScanLeavesOutTheOverlaysOrdersOfOtherTimes(t *testing.T) {
+	s := open(t, t.TempDir())
+	for _, f := range []facts.Fact{order("early", 5, "ann", 9), order("edge", 5, "ann", 1, 10), order("none", 5, "ann"),
+		order("late", 5, "ann", 20)} {
+		must(t, s.Apply([]Change{{ID: f.ID, Facts: []facts.Fact{f}}}, nil))
+	}
+	snap := s.Snapshot()
+	defer snap.Close()
+	var times []int64
+	read := facts.Read{Table: facts.Events, Columns: []string{"at"}, Time: "at", Period: facts.Period{From: 10, To: 20}}
+	must(t, snap.Scan(t.Context(), read, func(b *facts.Block) error {
+		times = append(times, b.Vectors[0].Numbers...)
+		return nil
+	}))
+	if fmt.Sprint(times) != "[1 10]" {
+		t.Errorf("read the events at %v, want both of the order at the period's start", times)
+	}
+}

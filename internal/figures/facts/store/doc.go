@@ -21,6 +21,7 @@
 //	parquet.go    the format of the files
 //	merge.go      writing, merging and purging segments
 //	snapshot.go   scans
+//	during.go     finds the orders of an overlay that are in a period
 //	since.go      the difference between two snapshots
 //	picked.go     reads single orders from files
 //	send.go       sends a copy to another server

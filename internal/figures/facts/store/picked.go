@@ -21,6 +21,7 @@ type pickedOrders struct {
 	orders map[pickedKey]*pickedOrder
 
 	differences sync.Map // two versions → the result of Since, without its snapshot
+	times       sync.Map // timesKey → []orderTimes
 }
 
 type pickedKey struct{ segment, serial int64 }

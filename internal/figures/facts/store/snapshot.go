@@ -124,6 +124,8 @@ func (s *Store) narrow(g *segment, r *facts.Read) []*segment {
 	case r.Enough > 0 && len(g.overlay) > firstOrders && g.marks == nil:
 		first, rest := g.overlay[:firstOrders], g.overlay[firstOrders:]
 		return []*segment{{Span: g.Span, overlay: first}, {Span: g.Span, overlay: rest}}
+	case r.Period != facts.Period{}:
+		return []*segment{s.during(g, r)}
 	}
 	return []*segment{g}
 }
