@@ -14,19 +14,19 @@ import (
 
 // readLargest reads the largest series, and merges the rest into (other). If one field has too many values to hold a
 // series for each, it first asks which are the largest.
-func (r *reading) readLargest(ctx context.Context, prefer []query.Series) error {
+func (r *reading) readLargest(ctx context.Context) error {
 	schema, field, err := r.reader.Source.Schema(), r.onlyField(), errTooManyGroups
 	if i := schema.Index(facts.Orders, field); i < 0 || !schema.Columns[facts.Orders][i].Unique {
 		err = r.addTerms(ctx, "")
 	}
 	if errors.Is(err, errTooManyGroups) && field != "" {
 		r.series, r.converted = map[string]*series{}, nil
-		err = r.addCandidates(ctx, field, prefer)
+		err = r.addCandidates(ctx, field)
 	}
 	if err != nil {
 		return err
 	}
-	r.keepLargest(prefer)
+	r.keepLargest()
 	return r.recountOthers(ctx)
 }
 
@@ -43,7 +43,7 @@ func without(names []string, name string) []string {
 }
 
 // addCandidates adds the series for the field's largest and preferred values, and one for all other values.
-func (r *reading) addCandidates(ctx context.Context, field string, prefer []query.Series) error {
+func (r *reading) addCandidates(ctx context.Context, field string) error {
 	if err := r.reader.Check(ctx, r.queryOf(r.figure.Over[0])); err != nil { // warnings are about all values
 		return err
 	}
@@ -58,7 +58,7 @@ func (r *reading) addCandidates(ctx context.Context, field string, prefer []quer
 		}
 		values = append(values, largest...)
 	}
-	for _, s := range prefer {
+	for _, s := range r.prefer {
 		values = append(values, s.Labels[field])
 	}
 	values = without(values, metric.Other)
@@ -110,15 +110,42 @@ func (r *reading) weight(s *series, terms []Term) (weight float64) {
 	return weight
 }
 
+// minorGroups returns a test for groups that are certain to end up in (other), or nil unless each group is a whole
+// series of one ranking. Building a series for each product would be most of the work for a list of best sellers.
+func (r *reading) minorGroups(t Term, result *facts.Result) func(facts.Group) bool {
+	field, places := r.onlyField(), r.shape.SeriesN
+	if places == 0 || r.figure.Kind != metric.Sum || len(r.figure.Terms()) != 1 || field == stageLabel ||
+		r.query.Window != query.WindowAll || !slices.Equal(result.By, []string{field}) {
+		return nil
+	}
+	isKept := map[string]bool{metric.None: true, metric.Other: true}
+	for _, s := range r.prefer {
+		isKept[s.Labels[field]] = true
+	}
+	weight := func(g facts.Group) float64 { return t.Signed(tallyOf(g.Values).value) }
+	weights := make([]float64, 0, len(result.Groups))
+	for _, g := range result.Groups {
+		if tallyOf(g.Values).rows > 0 && !isKept[g.Labels[0]] {
+			weights = append(weights, weight(g))
+		}
+	}
+	if len(weights) <= places {
+		return nil
+	}
+	slices.Sort(weights)
+	least := weights[len(weights)-places]
+	return func(g facts.Group) bool { return weight(g) < least && !isKept[g.Labels[0]] }
+}
+
 // keepLargest keeps the preferred series and then the largest, up to the limit for each currency. It merges the rest
 // into (other).
-func (r *reading) keepLargest(prefer []query.Series) {
+func (r *reading) keepLargest() {
 	type candidate struct {
 		key    string
 		weight float64
 	}
 	isPreferred, taken, terms := map[string]bool{}, map[string]int{}, r.figure.Terms()
-	for _, s := range prefer {
+	for _, s := range r.prefer {
 		if isPreferred[keyOf(s.Labels)] = true; r.isRanked(s.Labels) {
 			taken[s.Labels[facts.Currency]]++
 		}

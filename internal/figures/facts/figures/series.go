@@ -21,6 +21,7 @@ type reading struct {
 	shape     *query.Query
 	query     facts.Query // what all terms share; By has the series' labels
 	series    map[string]*series
+	prefer    []query.Series // see part
 	converted *query.Converted
 	unlimited bool // it may have more than query.MaxPoints
 }
@@ -55,7 +56,7 @@ func (q *question) readFacts(ctx context.Context, reader *Reader, part part) (*q
 // count runs the question's queries for one period, and returns their tallies.
 func (q *question) count(ctx context.Context, reader *Reader, part part) (*reading, error) {
 	r := &reading{question: q, reader: reader, figure: q.figure.Where(q.Where), series: map[string]*series{},
-		query: facts.Query{Period: part.period, Zone: q.zone, Window: part.window, By: q.by}}
+		query: facts.Query{Period: part.period, Zone: q.zone, Window: part.window, By: q.by}, prefer: part.prefer}
 	if q.figure.HasMoney(reader.Source.Schema()) {
 		r.query.By = addOnce(q.by, facts.Currency)
 		r.query.Convert = q.Params.Get("convert") == "true"
@@ -72,7 +73,7 @@ func (q *question) count(ctx context.Context, reader *Reader, part part) (*readi
 		return nil, err
 	}
 	if r.shape.SeriesN > 0 {
-		err = r.readLargest(ctx, part.prefer)
+		err = r.readLargest(ctx)
 	} else {
 		err = r.addTerms(ctx, "")
 	}
@@ -139,6 +140,7 @@ func (r *reading) addTerm(ctx context.Context, i int, t Term, q facts.Query) err
 	r.noteConversion(result.Converted, i >= len(r.figure.Over) || r.figure.Kind != metric.Ratio)
 	incomplete := false
 	unknown := r.reader.Has(NoShipments) && t.Where[0].Field == unshipped.Field
+	isMinor, minor := r.minorGroups(t, &result), tally{}
 	for _, g := range result.Groups {
 		c := tallyOf(g.Values)
 		if c.rows == 0 {
@@ -147,11 +149,17 @@ func (r *reading) addTerm(ctx context.Context, i int, t Term, q facts.Query) err
 		incomplete = incomplete || c.known < c.rows
 		if unknown {
 			c.value = math.NaN()
+		} else if isMinor != nil && isMinor(g) {
+			minor.merge(c, t)
+			continue
 		}
 		if of := slices.Index(result.By, r.figure.Of); of >= 0 && g.Labels[of] != metric.None {
 			c.top = []query.TopEntry{{Value: g.Labels[of], Count: int64(c.value)}}
 		}
 		r.tallies(r.labelsOf(t, result.By, g), facts.Period{From: g.Start, To: g.End})[i].merge(c, t)
+	}
+	if minor.rows > 0 {
+		r.tallies(r.labelsOf(t, nil, facts.Group{}), facts.Period{})[i].merge(minor, t)
 	}
 	if incomplete && t.Function == facts.Sum {
 		r.reader.Warn(lacksValue, t.Field)

@@ -104,6 +104,8 @@ func TestLargestSeriesAndSketchesAgreeWithTheStream(t *testing.T) {
   - {name: spent, on: order.created, value: sum(total), labels: [customer_id, currency]}`)).settle("2025-03-20T00")
 	for _, question := range []string{"spent?by=customer_id&top=3&window=1d",
 		"spent?by=customer_id&top=2&from=2025-01-03&to=2025-01-05&compare=previous",
+		"spent?by=customer_id&top=2&from=2025-01-03&to=2025-01-05&compare=previous&convert=true",
+		"spent?by=customer_id&top=3&convert=true",
 		"gmv?by=country&top=2", "conversion?by=country&top=3&window=1d",
 		"customers?by=country&top=1&window=1d", "funnel?where=stage:paid,stage:delivered&by=country"} {
 		s.expect(figures.Facts, map[string]string{question: show(s.ask(figures.Stream, question))})
