@@ -27,6 +27,7 @@ type factsReader struct {
 	*derived.Tables
 	alerts derived.Memo[table.Case, entityAlerts] // once isScanned, it has every row that concerns the ledger
 	orders derived.Memo[table.Order, *notable]
+	marked derived.Rare[string] // the ids of orders with notable traits
 
 	scanFrom  derived.Key // where the scan of the alerts continues
 	isScanned bool
@@ -186,7 +187,7 @@ func (f *factsReader) readFacts(ctx context.Context, cfg *Config) (*reader, map[
 	if err := r.queryJudged(ctx, all); err != nil {
 		return nil, nil, err
 	}
-	ids, err := r.notableIDs(ctx, all)
+	ids, err := f.notableIDs(ctx, r, all)
 	return r, ids, err
 }
 
@@ -229,18 +230,22 @@ func isLabelledGood(t stored.Traits) bool {
 
 // notableIDs returns the ids of the orders that the counts by traits don't describe well enough. That includes old
 // orders with an event after the time up to which orders have aged, because that event doesn't count yet.
-func (r *reader) notableIDs(ctx context.Context, all *derived.Facts) (map[string]bool, error) {
-	ids := map[string]bool{}
-	add := func(v *facts.Vector, row int32) { ids[string(v.Entry(v.Codes[row]))] = true }
+func (f *factsReader) notableIDs(ctx context.Context, r *reader, all *derived.Facts) (map[string]bool, error) {
+	idOf := func(c []facts.Vector, row int32) string { return string(c[0].Entry(c[0].Codes[row])) }
 	marked := facts.Read{Columns: []string{facts.OrderID, stored.TraitsColumn},
 		Where: []facts.Condition{derived.Compare(stored.TraitsColumn, facts.AtLeast, stored.Notable)}}
-	err := all.Scan(ctx, marked, func(c []facts.Vector, row int32) {
-		if c[1].Numbers[row] >= int64(stored.Notable) {
-			add(&c[0], row)
+	found, err := f.marked.Scan(ctx, all, marked, func(c []facts.Vector, row int32) (string, bool) {
+		if c[1].Numbers[row] < int64(stored.Notable) {
+			return "", false
 		}
+		return idOf(c, row), true
 	})
 	if err != nil {
 		return nil, err
+	}
+	ids := make(map[string]bool, len(found))
+	for _, id := range found {
+		ids[id] = true
 	}
 	now, old := int64(r.maturity.Now()), int64(r.agedBy())
 	changed := facts.Read{Columns: []string{facts.OrderID, stored.LastAt, stored.Started, stored.Arrived},
@@ -249,7 +254,7 @@ func (r *reader) notableIDs(ctx context.Context, all *derived.Facts) (map[string
 			derived.Compare(stored.Arrived, facts.AtLeast, int64(0))}}
 	return ids, all.Scan(ctx, changed, func(c []facts.Vector, row int32) {
 		if start := c[2].Numbers[row]; c[1].Numbers[row] > now && start > 0 && start <= old && c[3].Numbers[row] >= 0 {
-			add(&c[0], row)
+			ids[idOf(c, row)] = true
 		}
 	})
 }

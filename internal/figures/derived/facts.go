@@ -32,7 +32,7 @@ type Facts struct {
 	Close  func()
 
 	source  facts.Source
-	results *scan.Cache
+	tables  *Tables
 	follows bool // queries are brought up to date from the changes, if that takes little memory
 }
 
@@ -46,7 +46,7 @@ func (t *Tables) OpenFacts(ctx context.Context, wait time.Duration) (*Facts, err
 			return nil, err
 		}
 		if e := source.Extent(); !e.Partial || e.Behind {
-			return &Facts{AsOf: asOf, Behind: e.Partial, Close: release, source: source, results: &t.results}, nil
+			return &Facts{AsOf: asOf, Behind: e.Partial, Close: release, source: source, tables: t}, nil
 		}
 		if release(); !time.Now().Before(until) || !retry.Pause(ctx, fillPause) {
 			return nil, ErrFilling
@@ -60,9 +60,9 @@ func (f *Facts) Query(ctx context.Context, q facts.Query) ([]facts.Group, error)
 	q.Extra = true
 	engine, source := scan.Engine{Timeout: queryWithin}, f.source
 	if _, isVersioned := source.(facts.Versioned); isVersioned && f.follows {
-		engine.Cache, engine.Memory = f.results, followedBytes
+		engine.Cache, engine.Memory = &f.tables.results, followedBytes
 	} else if isVersioned {
-		engine.Cache, source = f.results, struct{ facts.Source }{source}
+		engine.Cache, source = &f.tables.results, struct{ facts.Source }{source}
 	}
 	result, err := engine.Run(ctx, source, q)
 	return result.Groups, err
@@ -138,9 +138,15 @@ func (f *Facts) Survey(ctx context.Context) (*Shop, error) {
 	}
 	reports := facts.Read{Columns: []string{stored.Reported, stored.Started},
 		Where: []facts.Condition{Compare(stored.Reported, facts.Greater, int64(0))}}
-	return s, f.Scan(ctx, reports, func(c []facts.Vector, row int32) {
-		if at := event.UnixMilli(c[0].Numbers[row]); at > 0 {
-			s.AddAlike(&outcome.Summary{Start: event.UnixMilli(c[1].Numbers[row]), Reported: at, Newest: at}, 0)
-		}
+	found, err := f.tables.reports.Scan(ctx, f, reports, func(c []facts.Vector, row int32) (fraudReport, bool) {
+		r := fraudReport{event.UnixMilli(c[0].Numbers[row]), event.UnixMilli(c[1].Numbers[row])}
+		return r, r.at > 0
 	})
+	for _, r := range found {
+		s.AddAlike(&outcome.Summary{Start: r.start, Reported: r.at, Newest: r.at}, 0)
+	}
+	return s, err
 }
+
+// fraudReport has the times of a report and of its order.
+type fraudReport struct{ at, start event.UnixMilli }

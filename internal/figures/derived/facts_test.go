@@ -53,7 +53,7 @@ func TestAQueryOnUnchangedFactsReadsNothing(t *testing.T) {
 	}
 }
 
-func TestARepeatedSurveyScansOnlyForFraudReports(t *testing.T) {
+func TestARepeatedSurveyReadsOnlyTheChanges(t *testing.T) {
 	s, scans := countScans(t)
 	for orders := 1; orders <= 4; orders++ {
 		s.Orders.Put(derived.Key{ID: fmt.Sprint(orders)}, &table.Order{Created: true, CreatedAtMs: 1000, LastAtMs: 1000})
@@ -63,8 +63,30 @@ func TestARepeatedSurveyScansOnlyForFraudReports(t *testing.T) {
 		}
 		*scans = 0
 		shop, err := all.Survey(t.Context())
-		if all.Close(); err != nil || shop.Orders != orders || orders > 2 && *scans != 1 {
+		if all.Close(); err != nil || shop.Orders != orders || orders > 2 && *scans != 0 {
 			t.Fatalf("%d orders: got %+v, %v after %d scans", orders, shop, err, *scans)
+		}
+	}
+}
+
+func TestRareOrdersAreScannedAgainOnlyIfOneChanges(t *testing.T) {
+	s, scans := countScans(t)
+	var late derived.Rare[int64]
+	for i, step := range []struct {
+		id    string
+		at    int64
+		want  string
+		scans int
+	}{{"a", 1, "[]", 1}, {"b", 2, "[]", 1}, {"a", 10, "[10]", 2}, {"c", 3, "[10]", 2}, {"a", 4, "[]", 3}} {
+		s.Orders.Put(derived.Key{ID: step.id}, &table.Order{Created: true, CreatedAtMs: step.at, LastAtMs: step.at})
+		all, err := s.Derived.OpenFacts(t.Context(), 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		found, err := late.Scan(t.Context(), all, facts.Read{Columns: []string{facts.CreatedAt}},
+			func(c []facts.Vector, row int32) (int64, bool) { return c[0].Numbers[row], c[0].Numbers[row] >= 10 })
+		if all.Close(); err != nil || fmt.Sprint(found) != step.want || *scans != step.scans {
+			t.Fatalf("step %d: got %v, %v after %d scans", i, found, err, *scans)
 		}
 	}
 }

@@ -20,6 +20,7 @@ type Tables struct {
 	Budget    *Budget
 
 	results scan.Cache
+	reports Rare[fraudReport]
 }
 
 // Key identifies a row. If producers partition differently, several partitions have a row with the same id.
