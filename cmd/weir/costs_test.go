@@ -48,7 +48,7 @@ func TestHistoryStaysCheap(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	checkCosts(t, h.Counts, bench.Counts{AllocatedBytes: 40_000, DecodedRows: 3.6, WrittenBytes: 2070})
+	checkCosts(t, h.Counts, bench.Counts{AllocatedBytes: 31_000, DecodedRows: 3.2, WrittenBytes: 1670})
 }
 
 func TestAnImportStaysCheap(t *testing.T) {
@@ -60,7 +60,7 @@ func TestAnImportStaysCheap(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	checkCosts(t, im.Counts, bench.Counts{AllocatedBytes: 25_000, DecodedRows: 2.3, WrittenBytes: 1100})
+	checkCosts(t, im.Counts, bench.Counts{AllocatedBytes: 25_000, DecodedRows: 1.9, WrittenBytes: 1100})
 }
 
 func TestALiveStreamStaysCheap(t *testing.T) {
