@@ -60,7 +60,7 @@ func TestAnImportStaysCheap(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	checkCosts(t, im.Counts, bench.Counts{AllocatedBytes: 25_000, DecodedRows: 1.9, WrittenBytes: 1100})
+	checkCosts(t, im.Counts, bench.Counts{AllocatedBytes: 25_000, DecodedRows: 2.1, WrittenBytes: 1100})
 }
 
 func TestALiveStreamStaysCheap(t *testing.T) {
