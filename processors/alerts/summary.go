@@ -1,6 +1,7 @@
 package alerts
 
 import (
+	"cmp"
 	"slices"
 	"sync"
 
@@ -12,7 +13,7 @@ func (s *step) summarize(a *table.Alert, others []*table.Alert) {
 	first, last, best := a.HitsKept[0], a.HitsKept[len(a.HitsKept)-1], bestHit(a.HitsKept)
 	sources := append([]*table.Alert{a}, others...)
 	if parts := s.parts(a.Rule, best, sources); parts != nil {
-		a.Reason = reason(parts)
+		a.Reason = cmp.Or(reason(parts), a.Reason) // an abridged finding may have none
 	}
 	firstParts, lastParts := s.parts(a.Rule, first, sources), s.parts(a.Rule, last, sources)
 	if last.Hit == first.Hit {

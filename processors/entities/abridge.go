@@ -15,12 +15,15 @@ const fewCited = 1
 // burstLeadUp events stay whole even then, because the alert begins with one of them if its first match is withdrawn.
 const burstWithin, burstLeadUp = 10_000, 16
 
+// knowsEdges reports whether completeEdges can complete what a part's alerts show. It can't if other parts of the
+// clause decide where an alert begins and ends, or if the rule forbids judging an event again.
+func knowsEdges(p *rule.Part) bool { return p.Of <= 1 && p.Rule.Late != rule.CountOnly }
+
 // abridgedAbove returns how many events of a series a part's window can have before its findings are abridged. That is
-// the series' cap where an alert may come to show a finding that completeEdges can't complete: other parts of the
-// clause decide where the alert begins and ends, or the rule forbids judging an event again.
+// the series' cap if its edges aren't known.
 func (s *scratch) abridgedAbove(p *rule.Part, of *series, m *moment) int64 {
 	switch later := int(m.obs) + MaxCited; {
-	case p.Of > 1 || p.Rule.Late == rule.CountOnly:
+	case !knowsEdges(p):
 		return int64(max(of.cap, MaxCited))
 	case later < len(s.refs) && s.refs[later].at-m.at <= burstWithin:
 		return burstLeadUp

@@ -236,6 +236,9 @@ func (s *scratch) ask(j judge, q *question, m *moment, was standing, in *Input, 
 	if err != nil {
 		return was, err
 	}
+	if now&abridged != 0 && knowsEdges(p) { // an alert takes its reason from its best match, which is an edge
+		f.Reason = ""
+	}
 	out.Findings = append(out.Findings, f)
 	out.Counts.Findings++
 	return now, nil
