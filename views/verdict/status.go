@@ -45,7 +45,7 @@ type dated struct {
 
 // standingOf gathers what the status of an order with the given reasons depends on.
 func (r *reader) standingOf(o *order, reasons []reason, now time.Time) *standing {
-	s := &standing{order: o, judge: r.Judge, nowMs: now.UnixMilli()}
+	s := &standing{order: o, judge: r.Judge, nowMs: now.UnixMilli(), reasons: make([]dated, 0, len(reasons))}
 	for _, x := range reasons {
 		s.reasons = append(s.reasons, dated{x, r.knownMs(o, x), int64(r.entryOf(x.Reason).Until)})
 	}
@@ -67,7 +67,11 @@ func (s *standing) status() (outcome.Status, *table.StatusChange) {
 	base, last := s.base(), outcome.ChangeAt(s.row, outcome.Ever)
 	timely := s.only(s.canStop)
 	next := s.changeFor(timely)
-	switch eased := s.changeFor(s.only(s.canKeep)); {
+	eased := next
+	if kept := s.only(s.canKeep); min(len(kept), len(timely)) < len(s.reasons) {
+		eased = s.changeFor(kept)
+	}
+	switch {
 	case rank(next) > rank(base):
 		next.AtMs = s.raisedMs(timely, next)
 	case rank(eased) < rank(base) && (rank(last) < rank(base) || s.mayEase(base)):
@@ -117,9 +121,11 @@ func (s *standing) base() *table.StatusChange {
 }
 
 func (s *standing) only(keep func(dated) bool) []dated {
-	return slices.DeleteFunc(slices.Clone(s.reasons), func(x dated) bool {
-		return x.Action != assessment.Approve && !keep(x)
-	})
+	drops := func(x dated) bool { return x.Action != assessment.Approve && !keep(x) }
+	if !slices.ContainsFunc(s.reasons, drops) {
+		return s.reasons
+	}
+	return slices.DeleteFunc(slices.Clone(s.reasons), drops)
 }
 
 // canStop reports whether a reason came in time to stop the order.
