@@ -21,6 +21,9 @@ func (j *Joiner) describe(g *group) *Case {
 	g.clearFalsePositives()
 	g.sorted = slices.AppendSeq(make([]visit, 0, len(g.visits)), maps.Values(g.visits))
 	slices.SortFunc(g.sorted, func(a, b visit) int { return compareOrders(&a.Order, &b.Order) })
+	if g.usual == nil {
+		g.usual = usualTests(slices.Values(g.sorted))
+	}
 	j.addOrders(c, g, g.sorted)
 	c.addVerdicts(g.alerts, g.sorted)
 	j.addLinks(c, g, g.sorted)

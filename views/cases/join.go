@@ -26,7 +26,8 @@ type group struct {
 	first, last event.UnixMilli
 	parent      *group // set once it has been merged into another
 
-	core map[string]*coreThing // only for a patch, whose few orders can't classify these entities
+	core  map[string]*coreThing // only for a patch, whose few orders can't classify these entities
+	usual map[string]int64      // see usualTests; likewise, a patch gives those of the whole ring
 
 	// What describe has worked out:
 	sorted     []visit // for each of Case.Orders

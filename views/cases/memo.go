@@ -43,11 +43,15 @@ type reads struct {
 
 // read records that the current computation depends on some keys.
 func (j *Joiner) read(keys ...ref) {
-	r := j.current
-	if len(r.keys)+len(keys) > cap(r.keys) { // append would copy a ring's keys five times over
-		r.keys = slices.Grow(r.keys, len(r.keys)+len(keys))
+	j.current.keys = append(roomFor(j.current.keys, len(keys)), keys...)
+}
+
+// roomFor doubles a list's capacity if it lacks room for n more items. append would copy a ring's lists five times over.
+func roomFor[T any](list []T, n int) []T {
+	if len(list)+n > cap(list) {
+		return slices.Grow(list, len(list)+n)
 	}
-	r.keys = append(r.keys, keys...)
+	return list
 }
 
 // track calls compute, and returns what it has read, each key once.

@@ -346,7 +346,7 @@ func (p *patch) isAnchored(in *input) bool {
 // apply describes the changed spokes, and gives the ring its new case.
 func (p *patch) apply() bool {
 	r, g := p.ring, p.smallGroup()
-	if g == nil {
+	if g == nil || !p.findUsual(g) {
 		return false
 	}
 	small := p.j.describe(g)
@@ -370,6 +370,22 @@ func (p *patch) apply() bool {
 		in.region = p.region
 	}
 	return true
+}
+
+// findUsual gives a group the usual tests of the whole ring, and reports whether they leave the other orders as they
+// are.
+func (p *patch) findUsual(g *group) bool {
+	g.usual = usualTests(func(yield func(visit) bool) {
+		for _, v := range p.ring.visits {
+			if _, isPicked := g.visits[v.ID]; !isPicked && !yield(v) {
+				return
+			}
+		}
+		maps.Values(g.visits)(yield)
+	})
+	return !slices.ContainsFunc(p.ring.visits, func(v visit) bool {
+		return v.isPassedTest(g.usual) != v.isPassedTest(p.ring.usual) && p.changed[v.ID] == nil
+	})
 }
 
 // blocksSameIPs reports whether the reasons that classify reads for an IP address are the same in all three cases.
@@ -406,5 +422,5 @@ func (p *patch) commit(c *Case, g *group) {
 		r.core[e].orders = ids
 	}
 	p.j.sumUp(c, r.visits, r.bystanders)
-	r.Case, r.outside = c, slices.Collect(maps.Keys(p.changed))
+	r.Case, r.usual, r.outside = c, g.usual, slices.Collect(maps.Keys(p.changed))
 }

@@ -20,6 +20,7 @@ type ring struct {
 	visits     []visit // for each of Orders
 	reads      []ref
 	bystanders int
+	usual      map[string]int64 // see usualTests
 
 	core   map[string]*coreThing
 	client string // see clientKind; the same for all spokes
@@ -52,7 +53,7 @@ func (j *Joiner) newRing(c *Case, g *group) *ring {
 	if slices.ContainsFunc(g.alerts, isFalsePositive) {
 		return nil
 	}
-	r := &ring{Case: c, visits: g.sorted, bystanders: len(g.bystanders), core: map[string]*coreThing{},
+	r := &ring{Case: c, visits: g.sorted, usual: g.usual, bystanders: len(g.bystanders), core: map[string]*coreThing{},
 		spokes: map[links.Key]*spoke{}, cited: map[string]bool{}, loose: map[string]bool{}}
 	if !j.findCore(r, g) {
 		return nil

@@ -1,6 +1,7 @@
 package cases
 
 import (
+	"iter"
 	"slices"
 
 	"weir/topology/alert"
@@ -21,7 +22,7 @@ func (j *Joiner) findTests(f *footprint) []visit {
 		return nil
 	}
 	visits := slices.DeleteFunc(slices.Clone(f.visits), func(v visit) bool { return j.isByEstablished(v.order, v.person) })
-	usual, used := usualTests(visits), map[string]bool{}
+	usual, used := usualTests(slices.Values(visits)), map[string]bool{}
 	for i := range visits {
 		v := &visits[i]
 		if v.firm = v.looksLikeTest(usual[v.Currency], hub != ""); v.firm {
@@ -38,11 +39,11 @@ func (j *Joiner) findTests(f *footprint) []visit {
 }
 
 // usualTests returns the median total of the orders whose card payments didn't succeed, by currency.
-func usualTests(visits []visit) map[string]int64 {
+func usualTests(visits iter.Seq[visit]) map[string]int64 {
 	totals, medians := map[string][]int64{}, map[string]int64{}
-	for _, v := range visits {
+	for v := range visits {
 		if v.isUnapproved() {
-			totals[v.Currency] = append(totals[v.Currency], v.Total)
+			totals[v.Currency] = append(roomFor(totals[v.Currency], 1), v.Total)
 		}
 	}
 	for currency, list := range totals {
@@ -71,9 +72,16 @@ func (o *order) looksLikeTest(usual int64, atHub bool) bool {
 	return isWithin(2) && (o.Total <= tinyTotal || isBrandNew && usual != 0 && !atHub)
 }
 
+// isPassedTest reports whether an order was paid by card, for about as much as the failed tests around it. Its card is
+// what the tester was looking for.
+func (o *order) isPassedTest(usual map[string]int64) bool {
+	failed, ok := usual[o.Currency]
+	return ok && o.paid && o.first(kindCard) != "" && o.Total <= max(2*failed, tinyTotal)
+}
+
 // accusedOf returns the people against whom a group has more than what they share: an alert that is about them alone,
 // a card test, a dispute, or a card that was declined as stolen.
-func accusedOf(g *group) map[string]bool {
+func (j *Joiner) accusedOf(g *group) map[string]bool {
 	accused := map[string]bool{}
 	for _, in := range g.alerts {
 		f := in.footprint
@@ -85,7 +93,8 @@ func accusedOf(g *group) map[string]bool {
 		}
 		isAlone := f.hasOnePerson()
 		for _, v := range f.visits {
-			isTest := in.Typology == typologyCardTesting && (kindOf(in.Entity) == kindIP || v.refused && !v.paid)
+			isTest := in.Typology == typologyCardTesting && (kindOf(in.Entity) == kindIP || v.refused && !v.paid ||
+				v.isPassedTest(g.usual) && !j.isByEstablished(v.order, v.person))
 			accused[v.person] = accused[v.person] || isAlone || isTest
 		}
 	}
@@ -109,7 +118,7 @@ func (j *Joiner) markBystanders(c *Case, g *group, things map[string]*thing) map
 			}
 		}
 	}
-	accused, bystanders := accusedOf(g), map[string]bool{}
+	accused, bystanders := j.accusedOf(g), map[string]bool{}
 	isBystander := func(m int) bool { return shared[m] < 2 && !accused[c.Members[m].Entity] }
 	for _, t := range things {
 		t.bystanders = len(t.members) == 1 && isBystander(t.members[0])

@@ -44,6 +44,19 @@ func TestCardTestingLeavesOutShoppersOnTheSameAddress(t *testing.T) {
 	}
 }
 
+func TestATestersPaidCardsAreBlockedToo(t *testing.T) {
+	const guest = "ageless customer= device=bot"
+	s := newScript()
+	s.crowd("bot", 12, guest, "total=10.00 decline=incorrect_cvc")
+	s.buy("passed", guest, "total=18.00")
+	s.buy("stranger", guest, "total=60.00")
+	s.crowd("bot-again", 4, guest, "total=10.00 decline=incorrect_cvc")
+	c := caseWith(t, simulate(t, builtInRules(t), s.records(t)).build(t), "bot1")
+	check(t, "other blocks", filter(c.Block, func(e string) bool { return !strings.Contains(e, "bot") }),
+		[]string{"card:k-passed"})
+	check(t, "stoppable", c.Stoppable.Minor, 1800)
+}
+
 func TestBlockSparesThoseWhoShareOnlyOneThing(t *testing.T) {
 	s := newScript()
 	s.crowd("honest", 8, "device=common")
