@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"weir/topology/client"
+	"weir/topology/event"
 	"weir/topology/rule"
 )
 
@@ -37,6 +38,14 @@ func TestOnlyTheCustomerIsRenamed(t *testing.T) {
 		if got := r.Text(c.text); got != c.want {
 			t.Errorf("%s in %q: got %q, want %q", c.customer, c.text, got, c.want)
 		}
+	}
+}
+
+func TestTheCustomersAddressIsFoundByItsHash(t *testing.T) {
+	r := (&Request{Customer: "c-7", Stand: "NAME"}).With(nil, []string{"email:" + event.HashEmail("ann@shop.example")})
+	const text, want = "wrote to Ann@shop.example and joann@shop.example.", "wrote to NAME and joann@shop.example."
+	if inAlerts, elsewhere := r.Text(text), r.Search().Without(text); inAlerts != want || elsewhere != want {
+		t.Errorf("got %q and %q, want %q", inAlerts, elsewhere, want)
 	}
 }
 

@@ -35,8 +35,8 @@ func (r *Request) Search() *Search {
 // clearly refers to a customer: in an entity key, a URL path or a customer field.
 func (s *Search) IsIn(data []byte) bool { return s.matchingForm(data, false) != nil }
 
-// MayBeIn is like IsIn, but also matches custom field values, and ids that are rare words. Such a match isn't enough to
-// delete a record: another customer may live in the same town, for example.
+// MayBeIn is like IsIn, but also matches custom field values, email addresses, and ids that are rare words. Such a
+// match isn't enough to delete a record: another customer may live in the same town, for example.
 func (s *Search) MayBeIn(data []byte) bool { return s.matchingForm(data, true) != nil }
 
 // HasAsWord reports whether text contains the id as a whole word, ignoring case, no matter how short or common the id
@@ -118,8 +118,10 @@ func (s *Search) matchingForm(data []byte, loosely bool) []byte {
 		others = &s.traces().words
 	}
 	has := func(data []byte) bool {
-		_, n := others.find(string(data), 0)
-		return n > 0 || s.containsID(data) || loosely && s.rare && hasWord(data, s.Customer)
+		text := string(data)
+		_, n := others.find(text, 0)
+		return n > 0 || s.containsID(data) ||
+			loosely && (s.rare && hasWord(data, s.Customer) || s.withoutAddresses(text) != text)
 	}
 	for range maxEscapeDepth + 1 {
 		if has(data) {

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"weir/topology/event/provider"
 )
 
 // distinctive matches ids that are unlikely to appear in a sentence by coincidence: those that mix letters and digits,
@@ -36,9 +38,27 @@ func isIntroduced(before, id string) bool {
 // customerPath matches the part of a URL path that precedes a customer id.
 var customerPath = regexp.MustCompile(`(customers|/customer)/$`)
 
-// Text replaces the customer's id and traces in free text, such as a comment or a rule's explanation.
+// Text replaces the customer's id, traces and email address in free text, such as a comment or a rule's explanation.
 func (r *Request) Text(text string) string {
-	return r.traces().words.replace(r.withoutID(text, isRare(r.Customer)))
+	return r.traces().words.replace(r.withoutID(r.withoutAddresses(text), isRare(r.Customer)))
+}
+
+var emailAddress = regexp.MustCompile(`[\pL\pN_.+%-]+@[\pL\pN-]+(?:\.[\pL\pN-]+)+`)
+
+// withoutAddresses replaces the email addresses whose hash is the customer's. weir stores only hashes, but people
+// write addresses. An address that is a trace itself is left to get its own random name.
+func (r *Request) withoutAddresses(text string) string {
+	if !strings.Contains(text, "@") {
+		return text
+	}
+	values := r.traces().values
+	isOwn := func(hash string) bool { return values[hash] != "" || slices.Contains(r.Emails, hash) }
+	return emailAddress.ReplaceAllStringFunc(text, func(address string) string {
+		if values[address] == "" && slices.ContainsFunc(provider.PossibleEmailHashes(address), isOwn) {
+			return r.Stand
+		}
+		return address
+	})
 }
 
 // withoutID replaces the id where the context shows that it refers to a customer. If anyWord is true, it also replaces

@@ -63,7 +63,7 @@ func amend(ctx context.Context, store *rulebook.Store, r *erasure.Request, withL
 	earlier := newRedactor(search, &book.Document)
 	revisions, err := store.Amend(ctx, func(b *rulebook.Book) bool {
 		comment := b.Comment
-		b.Comment = withoutPerson(search, comment)
+		b.Comment = search.Without(comment)
 		entries := unlisted(b)
 		return earlier.redact(&b.Document, withLists) || entries > 0 || b.Comment != comment
 	})
@@ -209,8 +209,7 @@ func mentionsIn(b *rulebook.Book, of rulebook.Subject, search *erasure.Search) (
 	// Search.IsIn doesn't recognize a short numeric id inside a condition.
 	quoted := regexp.MustCompile(`customer\w*\s*(==|!=|in)[^\n]*?\b` + regexp.QuoteMeta(search.Customer) + `\b`)
 	check := func(what, text string) {
-		if search.MayBeIn([]byte(text)) || quoted.MatchString(text) || search.MayCompare(text) ||
-			withoutAddresses(search.Request, text) != text {
+		if search.MayBeIn([]byte(text)) || quoted.MatchString(text) || search.MayCompare(text) {
 			found = append(found, what)
 		}
 	}
@@ -234,8 +233,7 @@ func mentionsIn(b *rulebook.Book, of rulebook.Subject, search *erasure.Search) (
 	for _, one := range slices.Concat(b.Document.Rules, b.Document.Metrics, b.Document.Entries) {
 		check(nameOf(one, of), withoutBuiltInLines(one.YAML))
 	}
-	if search.MayBeIn([]byte(b.Comment)) || search.HasAsWord(b.Comment) ||
-		withoutAddresses(search.Request, b.Comment) != b.Comment {
+	if search.MayBeIn([]byte(b.Comment)) || search.HasAsWord(b.Comment) {
 		found = append(found, "the revision's comment")
 	}
 	for i := range found { // names may contain the id, which must not appear in the receipt

@@ -56,10 +56,10 @@ func withoutTitles(search *erasure.Search, record *kgo.Record) *kgo.Record {
 	value := incidentTexts.ReplaceAllFunc(record.Value, func(member []byte) []byte {
 		var text string
 		parts := incidentTexts.FindSubmatch(member)
-		if json.Unmarshal(parts[2], &text) != nil || withoutPerson(search, text) == text {
+		if json.Unmarshal(parts[2], &text) != nil || search.Without(text) == text {
 			return member
 		}
-		written, _ := json.Marshal(withoutPerson(search, text)) // a string can always be encoded
+		written, _ := json.Marshal(search.Without(text)) // a string can always be encoded
 		return slices.Concat(parts[1], written)
 	})
 	if bytes.Equal(value, record.Value) {
@@ -78,7 +78,7 @@ func (j *job) marks(ctx context.Context, topic string) error {
 			return withoutTitles(search, record)
 		}
 		was := mark.Text
-		if mark.Text = withoutPerson(search, was); search.HasAsWord(mark.Text) {
+		if mark.Text = search.Without(was); search.HasAsWord(mark.Text) {
 			unsure[id] = true
 		}
 		if mark.Text == was {

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"weir/topology/erasure"
-	"weir/topology/event/provider"
 	"weir/topology/rule"
 	"weir/topology/rulebook"
 )
@@ -17,28 +16,9 @@ import (
 const erasedWord = "forgotten"
 
 var (
-	emailAddress = regexp.MustCompile(`[\pL\pN_.+%-]+@[\pL\pN-]+(?:\.[\pL\pN-]+)+`)
-	randomName   = regexp.MustCompile(erasure.StandPrefix + `[a-z2-7]{26}`)
-	jsonString   = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
+	randomName = regexp.MustCompile(erasure.StandPrefix + `[a-z2-7]{26}`)
+	jsonString = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
 )
-
-// withoutAddresses replaces the email addresses whose hash is the customer's. weir stores only hashes, but people
-// write addresses.
-func withoutAddresses(r *erasure.Request, text string) string {
-	return emailAddress.ReplaceAllStringFunc(text, func(address string) string {
-		if slices.ContainsFunc(provider.PossibleEmailHashes(address), func(hash string) bool {
-			return r.Value(hash) != hash || slices.Contains(r.Emails, hash)
-		}) {
-			return r.Stand
-		}
-		return address
-	})
-}
-
-// withoutPerson removes the customer's id, values and email address from text that a person wrote.
-func withoutPerson(search *erasure.Search, text string) string {
-	return search.Without(withoutAddresses(search.Request, text))
-}
 
 // redactor removes a customer from the definitions of earlier revisions.
 type redactor struct {
@@ -141,7 +121,7 @@ func (r *redactor) text(was string) string {
 	if isKnown {
 		return text
 	}
-	if text = withoutPerson(r.search, was); text != was {
+	if text = r.search.Without(was); text != was {
 		text = randomName.ReplaceAllString(text, erasedWord)
 	}
 	for _, comparison := range r.compared {
