@@ -26,7 +26,8 @@ type Case struct {
 	Hold   []string // the ids of the orders to hold
 	Label  []string // the ids of the orders that a confirmation labels as fraud
 
-	spares map[string]string // see sparesOf
+	spares       map[string]string // see sparesOf
+	blocksSpared bool
 }
 
 // CaseOf returns a case with the values of some kinds to block, and optionally its orders to hold. The victim of an
@@ -50,7 +51,7 @@ func CaseOf(c *cases.Case, kinds []string, hold bool) (out Case) {
 			block(m.Entity)
 		}
 	}
-	out.spares = sparesOf(c)
+	out.spares, out.blocksSpared = sparesOf(c), blocksSpared(c, out.Block)
 	for _, o := range c.Orders {
 		if o.ByOwner || o.Spared != "" {
 			continue
@@ -146,6 +147,7 @@ func (p *plan) addCase(number int, c Case, current []*table.Alert, blocks func(p
 	switch p.result.Cases++; p.base.Action {
 	case alert.Confirm:
 		p.spare(c.spares)
+		p.result.blocksSpared = p.result.blocksSpared || c.blocksSpared
 		for _, id := range released {
 			p.spares[id] = outcome.SparedOrder // or a new alert would label it again
 		}

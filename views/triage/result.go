@@ -31,6 +31,8 @@ type Result struct {
 	challenged int  // labelled orders whose cards are spared
 	unlabelled int  // orders whose marks as fraud are taken back
 	clears     bool // a false positive has orders
+
+	blocksSpared bool
 }
 
 func (r *Result) countAdded(e lists.Entry) {
@@ -119,6 +121,9 @@ func (r *Result) summarize(action string, blockFor time.Duration, isDone bool) {
 			"matches had changed in the meantime, and stay as they are."),
 	} {
 		r.Summary = strings.TrimSpace(r.Summary + " " + warning)
+	}
+	if r.blocksSpared {
+		r.Summary += " The block also stops orders that are left out, if they used a blocked value."
 	}
 	if r.clears {
 		r.Summary += " The orders no longer count against new checkouts."

@@ -32,6 +32,19 @@ func sparesOf(c *cases.Case) map[string]string {
 	return spares
 }
 
+// blocksSpared reports whether a block covers something that a bystander shares with the other members.
+func blocksSpared(c *cases.Case, block []string) bool {
+	blocked := make(map[string]bool, len(block))
+	for _, entity := range block {
+		blocked[entity] = true
+	}
+	isBlocked := func(link int) bool { return blocked[c.Shared[link].Entity] }
+	isBystanders := func(order int) bool { return c.Orders[order].Spared != "" && !c.Orders[order].ByOwner }
+	return slices.ContainsFunc(c.Members, func(m cases.Member) bool {
+		return slices.ContainsFunc(m.Orders, isBystanders) && slices.ContainsFunc(m.Uses, isBlocked)
+	})
+}
+
 // spare notes what a confirmation spares. If cases of one decision disagree about an order, the one that counts it as
 // fraud wins.
 func (p *plan) spare(spares map[string]string) {

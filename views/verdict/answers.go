@@ -128,7 +128,7 @@ func (r *reader) answered(o *order, known []reason) (reasons []reason) {
 			case found.Alert != "":
 				found.Text += " To release the order, close its case or mark that as not fraud."
 			case canAllow:
-				found.Text += " There is no case. To release the order, put its card or customer on the allow list."
+				found.Text += " No case has this match. To release the order, put its card or customer on the allow list."
 			default:
 				continue // nobody could release the order
 			}
