@@ -212,6 +212,11 @@ func (a *attacker) settle(ctx context.Context) error {
 		{"/v1/cases?limit=1", cases}}); err != nil {
 		return err
 	}
+	// The process is quiet while a large case waits for its update. Any decision brings that forward.
+	if _, err := new(Triage).decide(ctx, a.server, "/v1/cases/decisions", map[string]any{"action": "close",
+		"author": "bench", "filter": "status=snoozed", "expected": 0, "dry_run": true}); err != nil {
+		return err
+	}
 	var before Allocated
 	return a.server.await(ctx, "a quiet moment", quietFor, func() (bool, error) {
 		now, err := a.server.allocated(ctx)
