@@ -23,11 +23,12 @@ func TestAnAttackStaysCheap(t *testing.T) {
 	}
 }
 
-// The rows of a ring's entities and alerts have reached their largest size by 5,000 orders.
+// The rows of a ring's entities and alerts have reached their largest size by 5,000 orders. This counts objects, because
+// LevelDB may write the whole ring from a few large buffers at any moment.
 func TestOneMoreOrderCostsLittleMoreInALargeRing(t *testing.T) {
 	tier.Slow(t)
 	longForm(t)
-	bytesIn := func(ring int) float64 {
+	objectsIn := func(ring int) float64 {
 		o := costOptions(t, "")
 		o.Orders = ring
 		g, err := bench.RunGrowth(t.Context(), o)
@@ -35,9 +36,9 @@ func TestOneMoreOrderCostsLittleMoreInALargeRing(t *testing.T) {
 			t.Fatal(err)
 		}
 		t.Log(g)
-		return g.Single.Bytes
+		return g.Single.Objects
 	}
-	if small, large := bytesIn(250), bytesIn(5000); large > 2*small {
-		t.Errorf("an order allocates %.0f bytes in a large ring, want at most twice the %.0f in a small one", large, small)
+	if small, large := objectsIn(250), objectsIn(5000); large > small {
+		t.Errorf("an order allocates %.0f objects in a large ring, and %.0f in a small one", large, small)
 	}
 }

@@ -17,8 +17,9 @@ const (
 )
 
 const (
-	// maxPatchWait is how long a ring collects changes, so that an order, its alerts and its risk status share one patch.
-	maxPatchWait = 2 * time.Second
+	// A ring collects changes for restPerOrder too, up to maxPatchWait, because a patch copies its case's lists. An order,
+	// its alerts and its risk status then share one patch.
+	maxPatchWait = 5 * time.Second
 	// keepRingsFor is how long rings stay ready for patches after their last change.
 	keepRingsFor = time.Hour
 )

@@ -136,7 +136,7 @@ func (t *Triage) decide(ctx context.Context, up *child, path string, request any
 		switch err = errors.Join(json.NewDecoder(res.Body).Decode(&answer), res.Body.Close()); {
 		case res.StatusCode == http.StatusServiceUnavailable:
 			err = wait(ctx, casesPoll)
-		case err == nil && answer.Cases != t.Cases:
+		case err == nil && (answer.Cases != t.Cases || res.StatusCode >= http.StatusBadRequest):
 			err = fmt.Errorf("wrong result: %s for %d cases of %d %s", res.Status, answer.Cases, t.Cases, answer.Detail)
 		case err == nil:
 			return answer.Decision, nil
