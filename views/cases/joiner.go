@@ -74,7 +74,7 @@ type region struct {
 	watch   *watch
 	alerts  []*input
 	caseIDs []string
-	lists   []orderList        // the short lists that it has read
+	lists   []orderList        // the short lists that it has read, sorted by key
 	shelved []string           // its entities, while it has no alerts and lists in memory
 	size    int                // its orders, or its alerts if those are more
 	touched map[links.Key]bool // what has changed while it waits; nil unless it does. See UpdateSmall
@@ -387,8 +387,8 @@ func (j *Joiner) casesOf(r *region) (all []*Case) {
 	}
 	r.watch = j.watches.add(r, read.keys)
 	keys := slices.Clone(read.keys) // without the room that repeated reads took
-	if j.toSave(r.watch, keys, all); r.ring != nil {
-		r.ring.reads = keys
+	if j.toSave(r.watch, all, keys); r.ring != nil {
+		r.ring.reads = [][]ref{keys}
 		j.keepRing(r)
 	}
 	return all

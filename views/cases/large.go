@@ -18,8 +18,9 @@ type postponed struct {
 	parkedAlerts  []*input
 	parkedRegions []*region
 
-	rings   []*region // that can be patched; the last has changed most recently
-	patched []*region // since the last update
+	rings    []*region // that can be patched; the last has changed most recently
+	patched  []*region // since the last update
+	patching *region   // while it is patched
 
 	isBuilding   bool // large regions expire like the others
 	rebuiltLarge int  // the size of the large regions that the last update built

@@ -129,7 +129,7 @@ func (m *memo) refresh(j *Joiner) {
 	}
 	if r.busy {
 		j.lasting[m.key], m.watch = m, j.watches.add(m, r.keys)
-		j.toSave(m.watch, slices.Clone(r.keys), nil)
+		j.toSave(m.watch, nil, slices.Clone(r.keys))
 	} else {
 		delete(j.lasting, m.key)
 		j.brief[m.key], m.watch, m.keys = m, nil, r.keys

@@ -40,14 +40,15 @@ func (j *Joiner) patchRings() {
 		p := &patch{j: j, region: r, ring: r.ring, changed: map[string]*order{}, anchors: map[string]*order{},
 			own: map[string]bool{}, lists: map[string][]string{}, grown: map[string]bool{}}
 		isDone := false
+		j.patching = r
 		read := j.track(func() { isDone = p.findChanges() && p.readChanged() && p.apply() })
-		if !isDone {
+		if j.patching = nil; !isDone {
 			continue
 		}
-		added := slices.DeleteFunc(read.keys, func(k ref) bool { return j.watches.includes(r.watch, k.key) })
+		added := filter(read.keys, func(k ref) bool { return !j.watches.includes(r.watch, k.key) })
 		j.watches.extend(r.watch, added)
-		r.ring.reads, r.ring.isPatched = append(r.ring.reads, added...), true
-		j.toSave(r.watch, r.ring.reads, []*Case{r.ring.Case})
+		r.ring.reads, r.ring.isPatched = append(r.ring.reads, added), true
+		j.toSave(r.watch, []*Case{r.ring.Case}, r.ring.reads...)
 		r.lists = slices.DeleteFunc(r.lists, func(l orderList) bool { return r.touched[l.entity] })
 		r.touched, r.size, r.patched = nil, max(len(r.ring.Orders), len(r.alerts)), r.ring.Case
 		j.waiting = slices.DeleteFunc(j.waiting, func(other *region) bool { return other == r })

@@ -1,6 +1,9 @@
 package cases
 
 import (
+	"cmp"
+	"slices"
+
 	"weir/topology/table"
 	"weir/views/links"
 )
@@ -66,6 +69,16 @@ type orderList struct {
 	ids    []string
 }
 
+// listOf returns a short list that a waiting region has read, unless it has changed since.
+func (r *region) listOf(entity links.Key) (ids []string, ok bool) {
+	i, ok := slices.BinarySearchFunc(r.lists, entity,
+		func(l orderList, k links.Key) int { return cmp.Compare(l.entity, k) })
+	if !ok || r.touched[entity] {
+		return nil, false
+	}
+	return r.lists[i].ids, true
+}
+
 // ordersOf returns the ids of an entity's orders, newest first. It returns at most maxOrders.
 //
 // Looking up links is most of the cost of a case, and most changes don't affect them. So short lists are cached in
@@ -73,6 +86,9 @@ type orderList struct {
 func (j *Joiner) ordersOf(entity string) []string {
 	key := links.KeyOf(entity)
 	ids, ok := j.lists[key]
+	if !ok && j.patching != nil {
+		ids, ok = j.patching.listOf(key)
+	}
 	if ok {
 		j.read(ref{key, entity})
 	} else {

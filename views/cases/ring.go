@@ -18,7 +18,7 @@ const maxRingOrders = 64_000
 type ring struct {
 	*Case
 	visits     []visit // for each of Orders
-	reads      []ref
+	reads      [][]ref // by its build, and by each patch
 	bystanders int
 	usual      map[string]int64 // see usualTests
 

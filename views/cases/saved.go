@@ -16,7 +16,7 @@ type journal struct {
 
 // unsaved is what a record needs, and its result doesn't keep.
 type unsaved struct {
-	reads []ref
+	reads [][]ref
 	cases []*Case
 }
 
@@ -48,7 +48,7 @@ type savedValue struct {
 	First, Last map[string]event.UnixMilli
 }
 
-func (j *Joiner) toSave(w *watch, reads []ref, cases []*Case) {
+func (j *Joiner) toSave(w *watch, cases []*Case, reads ...[]ref) {
 	if !j.options.Saves {
 		return
 	}
@@ -78,9 +78,11 @@ func (j *Joiner) Save(write func(id uint64, data []byte)) {
 			later[w] = u
 			continue
 		}
-		rec := record{Cases: u.cases, Reads: make([]savedRead, len(u.reads))}
-		for i, read := range u.reads {
-			rec.Reads[i] = j.savedRead(read)
+		rec := record{Cases: u.cases, Reads: make([]savedRead, 0, len(u.reads[0]))}
+		for _, part := range u.reads {
+			for _, read := range part {
+				rec.Reads = append(rec.Reads, j.savedRead(read))
+			}
 		}
 		switch result := w.result.(type) {
 		case *region:
