@@ -12,6 +12,7 @@
 //	large.go      lets large regions wait, so that an attack doesn't rebuild its case for every order
 //	ring.go       keeps what is needed to patch a large case
 //	patch.go      describes only the orders of a ring that have changed, or gives up
+//	anchors.go    groups those orders with a few that represent the rest
 //	splice.go     merges their description into the large case
 //	saved.go      turns what the joiner knows into records, and restores it from them
 //	evicted.go    leaves decided regions to their records, and recalls them when they are touched

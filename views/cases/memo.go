@@ -46,7 +46,7 @@ func (j *Joiner) read(keys ...ref) {
 	j.current.keys = append(roomFor(j.current.keys, len(keys)), keys...)
 }
 
-// roomFor doubles a list's capacity if it lacks room for n more items. append would copy a ring's lists five times over.
+// roomFor doubles a list's capacity if it lacks room for n more items. append would copy a ring's lists many times.
 func roomFor[T any](list []T, n int) []T {
 	if len(list)+n > cap(list) {
 		return slices.Grow(list, len(list)+n)

@@ -112,7 +112,8 @@ func (a *attack) place() {
 			if a.r.IntN(6) == 0 || !slices.Contains(links.Entities(row), on.Entity) {
 				continue
 			}
-			on.HitsKept = append(on.HitsKept[max(0, len(on.HitsKept)-a.keptHits):], &table.HitRef{OrderId: id, AtMs: a.now})
+			on.HitsKept = append(on.HitsKept[max(0, len(on.HitsKept)-a.keptHits):],
+				&table.HitRef{OrderId: id, AtMs: a.now})
 			on.LastMs, on.Hits, on.Score = a.now, on.Hits+1, a.r.Int64N(3)
 			on.Latest = []*table.Finding{{Predicates: []*table.Predicate{{Entity: on.Entity,
 				Events: []*table.Place{{OrderId: a.anyOrder(), AtMs: a.now}}}}}}

@@ -149,7 +149,8 @@ func (r *ring) clientKind(o *order) string {
 
 // ownEntities returns an order itself, and its entities outside the core.
 func (r *ring) ownEntities(o *order) []string {
-	return slices.DeleteFunc(slices.Concat(o.entities, []string{o.entity}), func(e string) bool { return r.core[e] != nil })
+	return slices.DeleteFunc(slices.Concat(o.entities, []string{o.entity}),
+		func(e string) bool { return r.core[e] != nil })
 }
 
 // isSpoke reports whether an order, which may be nil, has a ring's core and a buyer without any history.

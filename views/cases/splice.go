@@ -16,7 +16,9 @@ func (p *patch) spliceCase(c, small *Case) {
 	p.spliceMembers(c, small)
 
 	isOwn := func(entity string) bool { return p.own[entity] }
-	spliceEntities := func(old, small []string) []string { return splice(old, isOwn, filter(small, isOwn), strings.Compare) }
+	spliceEntities := func(old, small []string) []string {
+		return splice(old, isOwn, filter(small, isOwn), strings.Compare)
+	}
 	c.Entities, c.Unrelated = spliceEntities(old.Entities, small.Entities), old.Unrelated
 	c.Block, c.Optional = spliceEntities(old.Block, small.Block), spliceEntities(old.Optional, small.Optional)
 

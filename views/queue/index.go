@@ -116,7 +116,7 @@ func (x *index) add(e *Entry) {
 	}
 }
 
-// remove removes a case for apply, and returns its orders. It leaves their lists in byOrder, for the case's next version.
+// remove removes a case for apply, and returns its orders. It leaves their lists in byOrder, for its next version.
 func (x *index) remove(id string) []cases.Order {
 	at, ok := x.position[id]
 	if !ok {

@@ -17,8 +17,8 @@ const (
 )
 
 const (
-	// A ring collects changes for restPerOrder too, up to maxPatchWait, because a patch copies its case's lists. An order,
-	// its alerts and its risk status then share one patch.
+	// A ring collects changes for restPerOrder too, up to maxPatchWait, because a patch copies its case's lists.
+	// An order, its alerts and its risk status then share one patch.
 	maxPatchWait = 5 * time.Second
 	// keepRingsFor is how long rings stay ready for patches after their last change.
 	keepRingsFor = time.Hour
