@@ -202,6 +202,7 @@ func (j *Joiner) TouchOrders() {
 // more. After an error, the next call returns everything that this one missed.
 func (j *Joiner) Update() (changed []*Case, removed []string, err error) {
 	j.Patch()
+	j.cacheWaitingRings()
 	j.stopWaiting()
 	changed, removed, err = j.rebuild()
 	j.largeOrders = j.rebuiltLarge
@@ -377,11 +378,7 @@ func (j *Joiner) casesOf(r *region) (all []*Case) {
 	for _, in := range r.alerts {
 		in.footprint, in.traced = nil, nil
 	}
-	for _, k := range read.keys {
-		if ids, ok := j.lists[k.key]; ok {
-			r.lists = append(r.lists, orderList{k.key, ids})
-		}
-	}
+	j.keepLists(r, read.keys)
 	if r.size = max(r.size, len(r.alerts)); r.size >= j.largeSize {
 		j.rebuiltLarge += r.size
 	}

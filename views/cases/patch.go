@@ -45,7 +45,7 @@ func (j *Joiner) patchRings() {
 		j.watches.extend(r.watch, added)
 		r.ring.reads, r.ring.isPatched = append(r.ring.reads, added), true
 		j.toSave(r.watch, []*Case{r.ring.Case}, r.ring.reads...)
-		r.lists = slices.DeleteFunc(r.lists, func(l orderList) bool { return r.touched[l.entity] })
+		j.keepLists(r, read.keys)
 		r.touched, r.size, r.patched = nil, max(len(r.ring.Orders), len(r.alerts)), r.ring.Case
 		j.waiting = slices.DeleteFunc(j.waiting, func(other *region) bool { return other == r })
 		j.added = slices.DeleteFunc(j.added, func(in *input) bool { return in.region == r })

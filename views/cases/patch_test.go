@@ -195,3 +195,26 @@ func TestPatchedRingsEqualAFreshBuild(t *testing.T) {
 		t.Error("too few updates were patches")
 	}
 }
+
+func TestADecisionOnAPatchedRingReadsNothingAgain(t *testing.T) {
+	f, on := newFollower(), windowAlert("device:bot", start, typologyCardTesting)
+	f.joiner.largeSize = 6
+	for i := range 40 {
+		id := fmt.Sprint("o", i)
+		row := paidOrder(start, "c"+id, "k"+id, "bot")
+		row.CapturedMinor, row.Entries[1].Type = 0, uint32(event.PaymentFailed)
+		f.setOrder(id, row)
+		on.HitsKept = append(on.HitsKept, &table.HitRef{OrderId: id, AtMs: start})
+		f.setAlerts(on.Entity, on)
+		if _, err := f.update(); err != nil || i > 10 && f.joiner.LargeOrders() > 0 {
+			t.Fatalf("order %d wasn't patched in (%v)", i, err)
+		}
+	}
+	f.joiner.recent, f.reads, f.lookups = recent{young: map[links.Key]fetched{}}, 0, 0
+	on.Status = alert.Confirmed
+	f.setAlerts(on.Entity, on)
+	if _, err := f.update(); err != nil || f.reads > 0 || f.lookups > 1 { // only short lists are kept
+		t.Errorf("%d orders were read, with %d lookups (%v)", f.reads, f.lookups, err)
+	}
+	check(t, "cases", dump(f.sorted()), dump(f.build(t)))
+}

@@ -69,6 +69,33 @@ type orderList struct {
 	ids    []string
 }
 
+// keepLists gives a region the short lists that it has just read, in place of those that have changed.
+func (j *Joiner) keepLists(r *region, read []ref) {
+	r.lists = slices.DeleteFunc(r.lists, func(l orderList) bool { return r.touched[l.entity] })
+	for _, k := range read {
+		if ids, ok := j.lists[k.key]; ok {
+			r.lists = append(r.lists, orderList{k.key, ids})
+		}
+	}
+	slices.SortFunc(r.lists, func(a, b orderList) int { return cmp.Compare(a.entity, b.entity) })
+	r.lists = slices.CompactFunc(r.lists, func(a, b orderList) bool { return a.entity == b.entity })
+}
+
+// cacheWaitingRings caches the unchanged orders of the rings that need a rebuild, so that a decision needn't read them.
+func (j *Joiner) cacheWaitingRings() {
+	for _, r := range j.waiting {
+		if r.ring == nil {
+			continue
+		}
+		for _, v := range r.ring.visits {
+			if key := links.KeyOf(v.entity); v.State != StateUnknown && !r.touched[key] {
+				j.recent.young[key] = fetched{order: v.order}
+				j.recent.bytes += entryBytes + orderBytes
+			}
+		}
+	}
+}
+
 // listOf returns a short list that a waiting region has read, unless it has changed since.
 func (r *region) listOf(entity links.Key) (ids []string, ok bool) {
 	i, ok := slices.BinarySearchFunc(r.lists, entity,
