@@ -16,6 +16,7 @@ var procedures = map[string]string{
 
 	"contributing: Add a group":           "TestEveryGroupIsFullyDescribed TestEveryGroupIsWiredAsTheTableSays",
 	"contributing: Add a preset":          "TestTheGuidesExampleLoads TestSamplesGiveTheirFigures",
+	"boards: Boards":                      "TestDashboardInABrowser",
 	"checkout: Connect a checkout":        "TestCheckoutExamplesRun",
 	"first-rule: Write one condition":     "TestDashboardInABrowser",
 	"first-rule: Make a rule from a case": "TestBrowserWritesANewRule",
