@@ -11,8 +11,8 @@ import (
 // its score. completeEdges then sends full versions of the findings that an alert might show.
 const fewCited = 1
 
-// A burst is known early if the row already has MaxCited more events within burstWithin milliseconds. Findings on up to
-// burstLeadUp events stay whole even then, because the alert begins with one of them if its first match is withdrawn.
+// A burst is dense where a row has MaxCited more events within burstWithin milliseconds. Findings on up to burstLeadUp
+// events stay whole even then, because the alert begins with one of them if its first match is withdrawn.
 const burstWithin, burstLeadUp = 10_000, 16
 
 // knowsEdges reports whether completeEdges can complete what a part's alerts show. It can't if other parts of the
@@ -20,15 +20,14 @@ const burstWithin, burstLeadUp = 10_000, 16
 func knowsEdges(p *rule.Part) bool { return p.Of <= 1 && p.Rule.Late != rule.CountOnly }
 
 // abridgedAbove returns how many events of a series a part's window can have before its findings are abridged. That is
-// the series' cap if its edges aren't known.
+// the series' cap, except in a dense burst whose edges are known.
 func (s *scratch) abridgedAbove(p *rule.Part, of *series, m *moment) int64 {
-	switch later := int(m.obs) + MaxCited; {
-	case !knowsEdges(p):
-		return int64(max(of.cap, MaxCited))
-	case later < len(s.refs) && s.refs[later].at-m.at <= burstWithin:
+	earlier, later := int(m.obs)-MaxCited, int(m.obs)+MaxCited
+	if knowsEdges(p) && (earlier >= 0 && m.at-s.refs[earlier].at <= burstWithin ||
+		later < len(s.refs) && s.refs[later].at-m.at <= burstWithin) {
 		return burstLeadUp
 	}
-	return MaxCited
+	return int64(max(of.cap, MaxCited))
 }
 
 // standing is the encoding of Gate.Raised: 0 if there is no active finding, and otherwise 1 + its score, with the

@@ -107,7 +107,7 @@ func TestSlidingWindowsIncludeBuckets(t *testing.T) {
 func TestAlertsOnABurstShowFullExplanations(t *testing.T) {
 	const cooldown = 2 * time.Second
 	plan := everything()
-	plan.Series[0].Cap = 2000 // findings are abridged long before the cap
+	plan.Series[0].Cap = MaxCited // nothing is folded, because there is no watermark
 	plan.Readings = []rule.Reading{{Series: 0, Agg: rule.Mean, Window: time.Minute, Result: rule.Money}}
 	j := &testJudge{parts: map[uint32]*rule.Part{1: {ID: 1, Of: 1, Kind: plan.Kind, Readings: []int{0},
 		Rule: &rule.Rule{ID: "r", State: rule.Live, Late: rule.Revise, Cooldown: cooldown}}}}
@@ -115,8 +115,8 @@ func TestAlertsOnABurstShowFullExplanations(t *testing.T) {
 	for seed := range uint64(12) {
 		rng := rand.New(rand.NewPCG(seed, 3))
 		facts, speed := burstOf(rng, 300), 1
-		if seed >= 8 { // so dense that the burst is known early
-			speed = 10
+		if seed >= 8 { // so dense that findings are abridged long before the cap
+			speed, plan.Series[0].Cap = 10, 2000
 		}
 		for _, f := range facts {
 			f.AtMs /= int64(speed)
