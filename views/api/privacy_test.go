@@ -170,7 +170,7 @@ func TestEveryRouteMasksPersonalData(t *testing.T) {
 			}
 		}
 	}
-	if len(seen) != 14 { // the number of secrets in openPrivate; with fewer, the test proves nothing
+	if len(seen) != 15 { // the number of secrets in openPrivate; with fewer, the test proves nothing
 		t.Errorf("an analyst sees only %v", seen)
 	}
 }
