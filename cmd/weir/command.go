@@ -45,7 +45,7 @@ func command(sys system, c *cobra.Command, run action) *cobra.Command {
 			flag.NoOptDefVal = "true"
 		}
 		// The choices of output.format depend on the command, so tailorHelp adds them.
-		if choices := offeredChoices(k); len(choices) > 0 && k.Path != outputFormat {
+		if choices := k.Choices(); len(choices) > 0 && k.Path != outputFormat {
 			offerChoices(c, flag, choices)
 		}
 	}

@@ -9,8 +9,6 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
-
-	"weir/configs"
 )
 
 // Help lists commands in the order in which they are added, so that related ones stay together.
@@ -92,12 +90,6 @@ func outputFormatFlag(c *cobra.Command) *pflag.Flag {
 		}
 	}
 	return nil
-}
-
-// offeredChoices returns the values of a setting that help and completion list. The preset w is accepted but not
-// listed, because it reads only the events of the benchmark's reference workload.
-func offeredChoices(k configs.Key) []string {
-	return slices.DeleteFunc(k.Choices(), func(value string) bool { return k.Path == "preset" && value == "w" })
 }
 
 // offerChoices adds a flag's values to its help text and to shell completion.

@@ -67,7 +67,7 @@ func settingTables() string {
 		fmt.Fprintf(&b, "\n## %s\n\n| key | default | description | flag |\n|---|---|---|---|\n", part)
 		for _, k := range keys[part] {
 			help := k.Help
-			if choices := offeredChoices(k); len(choices) > 0 {
+			if choices := k.Choices(); len(choices) > 0 {
 				help += ": " + strings.Join(choices, ", ")
 			}
 			initial, flag := "", ""
