@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/tier"
 	"weir/internal/support/fair"
 	"weir/views/live"
 )
@@ -39,8 +40,10 @@ func TestOneClientGetsOnlyItsShareOfMemory(t *testing.T) {
 	inSite(t, func(t *testing.T, s *site) {
 		large := strings.Repeat("x", 200<<10)
 		requests := s.many(20, func(p *stub) { p.body = large })
-		greedy, statuses := s.followAs("greedy", requests...), map[int]int{}
-		for _, request := range requests {
+		greedy, statuses := s.followAs("greedy"), map[int]int{}
+		for _, request := range requests { // one at a time, because frames that wait to be written take memory too
+			must(t, greedy.Follow(request))
+			tier.Until(t, "an answer to "+request, func() bool { return greedy.State(request).Status != 0 })
 			statuses[greedy.State(request).Status]++
 		}
 		if statuses[http.StatusOK] < 3 || statuses[http.StatusTooManyRequests] < 10 || len(statuses) != 2 {
