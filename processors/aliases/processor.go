@@ -87,7 +87,7 @@ func send(p logic.Input, row *table.Alias, in *Input, out *Output) error {
 				release(p, row, in, order.ID)
 			}
 		}
-		p.Place(topology.Forwarded, row.OrderId, stray)
+		p.Place(topology.Forwarded, row.OrderId, inStore(stray, row.Store))
 	}
 	claim := &table.Reference{OrderId: row.OrderId, AtMs: row.AtMs, Indirect: true, Named: row.Named,
 		Follows: row.Follows}

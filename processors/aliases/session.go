@@ -1,6 +1,7 @@
 package aliases
 
 import (
+	"encoding/json"
 	"slices"
 
 	"weir/topology/table"
@@ -15,17 +16,29 @@ func followName(row *table.Alias, in *Input, out *Output) {
 	if row.OrderId != "" && !isOwn(in.Key, row.OrderId) {
 		return
 	}
-	name, isUnnamed := "", row.OrderId != ""
+	name, isUnnamed := nested{}, row.OrderId != ""
 	for _, stray := range slices.Concat(row.Waiting, out.Place) {
-		if id := nameIn(stray).ID; id != "" {
-			name = id
+		if proposed := nameIn(stray); proposed.ID != "" {
+			name = proposed
 		} else if id, _ := ownOrder(stray); isOwn(in.Key, id) {
 			isUnnamed = true
 		}
 	}
-	if name != "" && name != row.OrderId && isUnnamed {
-		settle(row, name, max(in.Reference.AtMs, int64(in.Now)), out) // an old payment's row would expire at once
+	if name.ID != "" && name.ID != row.OrderId && isUnnamed {
+		settle(row, name.ID, max(in.Reference.AtMs, int64(in.Now)), out) // an old payment's row would expire at once
+		row.Store = name.Store
 	}
+}
+
+// inStore returns an event with the given store, unless it names its own. Without a store, a payment would count for
+// any store's order of that number.
+func inStore(stray *table.Stray, store string) *table.Stray {
+	var event members
+	if store == "" || json.Unmarshal(stray.Value, &event) != nil || event == nil || event["store"] != nil {
+		return stray
+	}
+	event["store"] = encode(store)
+	return withValue(stray, stray.Key, encode(event))
 }
 
 // passGuess handles a proposal whose name may be a customer's id instead of an order's. Such a proposal first comes to

@@ -114,7 +114,7 @@ func claim(s *Settings, row *table.Alias, in *Input, out *Output) {
 	case row.Named && !isMerchantReference(in.Key): // a renewal or a copy of an order may repeat its transaction's id
 	case r.AtMs > row.AtMs || r.AtMs == row.AtMs && r.OrderId > row.OrderId:
 		noteRival(row, in.Key, row.OrderId, out)
-		row.OrderId, row.AtMs, out.Changed = r.OrderId, r.AtMs, true
+		row.OrderId, row.Store, row.AtMs, out.Changed = r.OrderId, "", r.AtMs, true
 	default:
 		noteRival(row, in.Key, r.OrderId, out)
 	}
@@ -132,7 +132,7 @@ func noteRival(row *table.Alias, alias, order string, out *Output) {
 // settle gives a row its first order or a better one, and passes that on to the events and aliases that wait for it.
 func settle(row *table.Alias, order string, atMs int64, out *Output) {
 	if row.OrderId != order {
-		out.Left = row.OrderId
+		out.Left, row.Store = row.OrderId, ""
 	}
 	row.OrderId, row.AtMs, out.Changed = order, max(atMs, row.AtMs), true
 	out.Rivals, row.Rivals = append(out.Rivals, row.Rivals...), nil

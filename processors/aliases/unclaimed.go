@@ -68,6 +68,7 @@ type nested struct {
 	ID      string `json:"order_id"`
 	Type    string `json:"type"`
 	Payment string `json:"payment_id"`
+	Store   string `json:"store"`
 
 	created *table.Stray // its order.created or another event of it, if it has one
 }

@@ -74,16 +74,14 @@ func idOf(ev *event.Event) uint64 {
 }
 
 // twinOf returns the order that an order.created reports again, if one of the two reports is provisional. Customers
-// and totals aren't compared, because an export rarely has the same ones as a webhook. A payment provider may know the
-// store by a former address, so between it and a shop, the store only decides which order is closer.
+// and totals aren't compared, because an export rarely has the same ones as a webhook.
 func twinOf(row *table.Order, ev *event.Event) (twin *table.Order) {
 	if ev.Type != event.OrderCreated || !row.Created {
 		return nil
 	}
-	isProcessors := provider.TraitsOf(ev.ID, "")&provider.FromProcessor != 0
 	for _, o := range ordersOf(row) {
 		created := o.Creation()
-		if created == nil || isOtherStoresOrder(o, ev) && isFromProcessor(created) == isProcessors ||
+		if created == nil || isOtherStoresOrder(o, ev) && !mayHaveMoved(o, ev) ||
 			!created.IsProvisional() && ev.ImportedAt == 0 && !ev.TimeAssumed {
 			continue
 		}
@@ -93,6 +91,14 @@ func twinOf(row *table.Order, ev *event.Event) (twin *table.Order) {
 		}
 	}
 	return twin
+}
+
+// mayHaveMoved reports whether an order.created may be that of an order although it names another store. A payment
+// provider may know the store by a former address. As in isStray, the total and the time must fit.
+func mayHaveMoved(o *table.Order, ev *event.Event) bool {
+	isProcessors := provider.TraitsOf(ev.ID, "")&provider.FromProcessor != 0
+	return isFromProcessor(o.Creation()) != isProcessors && hasHadTotal(o, ev.AmountMinor, ev.Currency) &&
+		distance(o, ev) < reusedAfter
 }
 
 // isCloser reports whether an order.created is more likely to be of one order than of another.

@@ -142,16 +142,15 @@ func isStray(o *table.Order, all []*table.Entry, e *table.Entry) bool {
 		return false
 	}
 	return !slices.ContainsFunc(all, func(paid *table.Entry) bool {
-		return paid.Reference == e.Reference && isOutcome(paid) && hasHadTotal(o, paid) &&
+		return paid.Reference == e.Reference && isOutcome(paid) && hasHadTotal(o, paid.AmountMinor, paid.Currency) &&
 			max(paid.AtMs-o.CreatedAtMs, o.CreatedAtMs-paid.AtMs) < reusedAfter.Milliseconds()
 	})
 }
 
-func hasHadTotal(o *table.Order, payment *table.Entry) bool {
+func hasHadTotal(o *table.Order, amountMinor int64, currency string) bool {
 	return slices.ContainsFunc(o.Entries, func(e *table.Entry) bool {
 		t := event.Type(e.Type)
-		return (t == event.OrderCreated || t == event.OrderUpdated) && e.AmountMinor == payment.AmountMinor &&
-			e.Currency == payment.Currency
+		return (t == event.OrderCreated || t == event.OrderUpdated) && e.AmountMinor == amountMinor && e.Currency == currency
 	})
 }
 

@@ -86,3 +86,16 @@ func TestOnlyTheShopNamesTheStoreOfAnOrderThatItReports(t *testing.T) {
 		}
 	}
 }
+
+func TestAnotherStoresSessionStaysItsOwnOrder(t *testing.T) {
+	events := append(inStore("b", created("stripe:cs_1:created", noon+day, 2500),
+		payment(event.PaymentCaptured, "stripe:pi_1:captured", noon+day, "pi_1", 2500)), wooOrder("a", noon, 4000)...)
+	events[0].TimeAssumed = true
+	for seed := range uint64(30) {
+		b := keepBooks(t, Input{}, events, rand.New(rand.NewPCG(seed, 0)).Perm(len(events)))
+		all := ordersOf(&b.row)
+		if len(all) != 2 || all[0].CapturedMinor != 4000 || all[1].CapturedMinor != 2500 || all[1].DeletedAtMs() != 0 {
+			t.Fatalf("seed %d: got %s", seed, describeStores(&b.row))
+		}
+	}
+}

@@ -4665,6 +4665,7 @@ type Alias struct {
 	Named         bool                   `protobuf:"varint,6,opt,name=named,proto3" json:"named,omitempty"`                                        // a shop system has named the order, so no other is better
 	Follows       bool                   `protobuf:"varint,7,opt,name=follows,proto3" json:"follows,omitempty"`                                    // the alias is of a payment provider's payment, which moves to a better order
 	Rivals        []string               `protobuf:"bytes,8,rep,name=rivals,proto3" json:"rivals,omitempty"`                                       // other orders that may have that payment, and are as good as order_id
+	Store         string                 `protobuf:"bytes,9,opt,name=store,proto3" json:"store,omitempty"`                                         // that was proposed together with order_id, for the events that name none
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4750,6 +4751,13 @@ func (x *Alias) GetRivals() []string {
 		return x.Rivals
 	}
 	return nil
+}
+
+func (x *Alias) GetStore() string {
+	if x != nil {
+		return x.Store
+	}
+	return ""
 }
 
 // Stray is a record of a source topic whose event names no order.
@@ -5356,7 +5364,7 @@ const file_rows_proto_rawDesc = "" +
 	"\x06others\x18\x04 \x03(\tR\x06others\x12\x1a\n" +
 	"\bindirect\x18\x05 \x01(\bR\bindirect\x12\x14\n" +
 	"\x05named\x18\x06 \x01(\bR\x05named\x12\x18\n" +
-	"\afollows\x18\a \x01(\bR\afollows\"\xec\x01\n" +
+	"\afollows\x18\a \x01(\bR\afollows\"\x82\x02\n" +
 	"\x05Alias\x12\x19\n" +
 	"\border_id\x18\x01 \x01(\tR\aorderId\x12\x13\n" +
 	"\x05at_ms\x18\x02 \x01(\x03R\x04atMs\x12+\n" +
@@ -5365,7 +5373,8 @@ const file_rows_proto_rawDesc = "" +
 	"\x0fothers_since_ms\x18\x05 \x01(\x03R\rothersSinceMs\x12\x14\n" +
 	"\x05named\x18\x06 \x01(\bR\x05named\x12\x18\n" +
 	"\afollows\x18\a \x01(\bR\afollows\x12\x16\n" +
-	"\x06rivals\x18\b \x03(\tR\x06rivals\"\xab\x02\n" +
+	"\x06rivals\x18\b \x03(\tR\x06rivals\x12\x14\n" +
+	"\x05store\x18\t \x01(\tR\x05store\"\xab\x02\n" +
 	"\x05Stray\x12\x19\n" +
 	"\bsince_ms\x18\x01 \x01(\x03R\asinceMs\x12\x14\n" +
 	"\x05topic\x18\x02 \x01(\tR\x05topic\x12\x1c\n" +

@@ -193,6 +193,9 @@ func (r *record) spareCustomFields() {
 	if r.OwnOrder != nil {
 		r.OwnOrder.spareCustomFields()
 	}
+	if r.NamedOrder != nil {
+		r.NamedOrder.spareCustomFields()
+	}
 }
 
 // outcome returns the part of a type name after the dot, such as captured or delivered, for use in ids.

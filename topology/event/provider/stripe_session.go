@@ -43,9 +43,9 @@ func (c *stripeSession) records(e *stripeEvent, s *Settings) []record {
 	at, store := unixTime(e.Created), s.stripeStore(c.Metadata)
 	order := &namedOrder{record: record{OrderID: text(store.Prefix) + name}}
 	if len(s.Shops) == 0 { // if no shop reports the order, the payment must not lose the one that it had
-		order.record = c.order(at, order.OrderID)
-		order.Store, order.Snapshot.TimeAssumed = text(store.Name), true
+		order.record, order.Snapshot.TimeAssumed = c.order(at, order.OrderID), true
 	}
+	order.Store = text(store.Name)
 	r := newRecord(event.PaymentSummary, at, "", "stripe", c.ID)
 	if r.NamedOrder = order; isGuess { // many shops put the customer's id there
 		r.MerchantReference, order.PaymentID = "checkout:"+name, c.PaymentIntent

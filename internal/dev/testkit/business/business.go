@@ -28,7 +28,7 @@ var ingredients = []string{
 
 // MainSeeds connect each kind of store before and after Stripe, and have two stores and two accounts. Together, they
 // have every ingredient.
-const MainSeeds = "1,2,5,6"
+const MainSeeds = "1,2,5,6,16"
 
 // mainOrders has the order of connecting for the first seeds. Their connections are always days apart.
 var mainOrders = map[uint64][]string{

@@ -16,10 +16,6 @@ type past struct {
 
 // checkPast verifies that no figure has changed for a day that was over at the last check. A correction clears s.past.
 func (s *setUp) checkPast() {
-	if s.mayConfuseStores() {
-		s.past = nil
-		return
-	}
 	// A payment can wait most of an hour for its order.
 	now := &past{time.Now().Add(-time.Hour).In(s.Zone).Format(time.DateOnly), s.figures()}
 	if s.past != nil {
@@ -29,18 +25,6 @@ func (s *setUp) checkPast() {
 		s.kept++
 	}
 	s.past = now
-}
-
-// mayConfuseStores reports whether only one of two WooCommerce stores is connected. Until the other one is,
-// weir takes its address in Stripe's payments for a former one of the first.
-func (s *setUp) mayConfuseStores() bool {
-	byConnected := map[bool]int{}
-	for source, p := range s.standIns {
-		if source.Provider == business.WooCommerce {
-			byConnected[s.connection(p).ID != ""]++
-		}
-	}
-	return len(byConnected) == 2
 }
 
 // closed returns the figures of the days that were over.
