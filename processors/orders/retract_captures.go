@@ -49,11 +49,19 @@ func isSumOfSteps(e *table.Entry) bool {
 
 // capturedBeside returns the money that other payments had brought by some time, which a sum of steps doesn't include.
 func capturedBeside(entries []*table.Entry, effects []effect, sum *table.Entry, at int64) (minor int64) {
+	steps, stated := map[string]int64{}, map[string]int64{} // by payment
 	for i, e := range entries {
-		if isSameMoney(e, sum) && !e.Summary && !effects[i].superseded && e.AtMs <= at &&
-			(isOtherMoney(e, sum) || isFromProcessor(e) && differ(e.Reference, sum.Reference)) {
-			minor += e.AmountMinor
+		isOther := isOtherMoney(e, sum) || isFromProcessor(e) && differ(e.Reference, sum.Reference)
+		switch {
+		case !isSameMoney(e, sum) || effects[i].superseded || e.AtMs > at || !isOther:
+		case !e.Summary:
+			minor, steps[e.Reference] = minor+e.AmountMinor, steps[e.Reference]+e.AmountMinor
+		case isSumOfSteps(e):
+			stated[e.Reference] = max(stated[e.Reference], e.StatedMinor)
 		}
+	}
+	for payment, total := range stated {
+		minor += max(0, total-steps[payment])
 	}
 	return minor
 }

@@ -63,3 +63,15 @@ func TestStripeDeclineIsARenewalWithoutAnOrder(t *testing.T) {
 		t.Errorf("created %v with terms %v, want no order and the origin renewal", row.Created, row.Terms)
 	}
 }
+
+func TestTwoPaymentsWhoseCapturesHaveExpiredBothCount(t *testing.T) {
+	sum := func(n, cents int) webhook {
+		return fromStripe(n, "charge.expired", fmt.Sprintf(`"id":"ch_%d","payment_intent":"pi_%[1]d","captured":false,
+			"amount_captured":%d,"metadata":{"order_id":"7"}`, n, cents), "")
+	}
+	for _, webhooks := range [][]webhook{{sum(1, 3000), sum(2, 2000)}, {sum(2, 2000), sum(1, 3000)}} {
+		if got := sumsAfter(t, webhooks, "woocommerce", 1, false)["7"]; got != "false 5000 0" {
+			t.Errorf("got %s", got)
+		}
+	}
+}
