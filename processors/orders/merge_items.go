@@ -56,7 +56,10 @@ func takeCurrentItems(o *table.Order, in *Input, out *Output) bool {
 // The result doesn't depend on the order in which snapshots arrive.
 func revise(all []*table.Revision, seen *table.Revision) (current *table.Revision, others []*table.Revision) {
 	byLastSeen := func(a, b *table.Revision) int {
-		return cmp.Or(cmp.Compare(a.SeenAtMs, b.SeenAtMs), compareItems(a.Items, b.Items))
+		if a.SeenAtMs != b.SeenAtMs {
+			return cmp.Compare(a.SeenAtMs, b.SeenAtMs)
+		}
+		return compareItems(a.Items, b.Items)
 	}
 	for _, r := range all {
 		if !slices.EqualFunc(r.Items, seen.Items, hasSameTerms) {

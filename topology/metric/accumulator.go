@@ -106,7 +106,7 @@ func (a *Accumulator) addTo(p *plan, f *Facts, sign int64) {
 			a.fold(b, f, nil, sign)
 			continue
 		}
-		for _, item := range f.Order.Items {
+		for _, item := range f.Order.OrderedItems() {
 			a.fold(b, f, item, sign)
 		}
 	}

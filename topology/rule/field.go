@@ -232,17 +232,19 @@ var fields = map[string]field{
 	"items.category":   itemText((*table.Item).GetCategory),
 	"items.seller_id":  itemText((*table.Item).GetSellerId),
 
-	"lines": {typ: Number, on: ofAll, num: func(f *frame) (float64, bool) { return float64(len(f.facts.Order.Items)), true }},
+	"lines": {typ: Number, on: ofAll, num: func(f *frame) (float64, bool) {
+		return float64(len(f.facts.Order.OrderedItems())), true
+	}},
 	"units": {typ: Number, on: ofAll | ofInventory, num: func(f *frame) (float64, bool) {
 		var n int64
-		for _, item := range f.facts.Order.Items {
+		for _, item := range f.facts.Order.OrderedItems() {
 			n += item.Quantity
 		}
 		return float64(n), true
 	}},
 	"top_price": {typ: Money, on: ofAll, num: func(f *frame) (float64, bool) {
 		most, priced := int64(0), false
-		for _, item := range f.facts.Order.Items {
+		for _, item := range f.facts.Order.OrderedItems() {
 			most, priced = max(most, item.PriceMinor), priced || !item.NoPrice
 		}
 		return float64(most), priced && f.currency != "" && f.currency == f.facts.Order.Currency

@@ -14,6 +14,15 @@ func (o *Order) CurrentItems() []*Item {
 	return o.Items
 }
 
+// OrderedItems returns the lines that the order was placed with, apart from duties, which no customer orders.
+func (o *Order) OrderedItems() []*Item {
+	isDuty := func(item *Item) bool { return item.Kind == event.LineDuty }
+	if !slices.ContainsFunc(o.Items, isDuty) {
+		return o.Items
+	}
+	return slices.DeleteFunc(slices.Clone(o.Items), isDuty)
+}
+
 // CurrentSince returns when the order got its current lines. Older versions didn't store that, and the last update
 // before their newest snapshot is the closest time that doesn't move.
 func (o *Order) CurrentSince() int64 {

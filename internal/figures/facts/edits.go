@@ -65,7 +65,7 @@ func (g *ledger) adjust(at, total int64) {
 	switch {
 	case total < before:
 		s = g.difference(before, total)
-		g.spread(-s.net(), 0, soldOf, func(i int, part int64) {
+		g.spread(-s.net(), 0, keptOf, func(i int, part int64) {
 			g.lines[i].unsell(part)
 			g.move(&s, move{line: i, at: at, net: -part})
 		})

@@ -37,6 +37,10 @@ func (r *row) listItemRows() {
 	}
 	g := &r.ledger
 	for _, item := range r.items {
+		if item.Kind == event.LineDuty { // see OrderedItems
+			r.addLaterRow(item, g.soldAt)
+			continue
+		}
 		r.itemRows = append(r.itemRows, itemRow{item: item, hasPrice: true, sold: move{at: g.soldAt}})
 	}
 	var origins []int

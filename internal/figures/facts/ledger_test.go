@@ -71,6 +71,12 @@ func TestEachStepOfAnOrderHasItsOwnFigures(t *testing.T) {
 	coat, gone := line("coat", "100", ""), line("coat", "100", `,"removed_quantity":1`)
 	tip := line("tip", "15", `,"kind":"tip"`)
 	placed, paid := order("created", "100", coat), `payment.captured "amount":"100"`
+	hat := line("hat", "100", "")
+	taxed := order("created", "147", line("coat", "100", `,"added_tax":"20"`), tip) +
+		`,"breakdown":{"tax":"22","shipping":"10"}`
+	const nearlyAllBack = "1 held_tips 1500, 1 shipping 1000, 1 sold:coat 10000, 1 taxes 2200, 1 total_sales 13200, " +
+		"1 units:coat 1, 2 held_tips -500, 2 returned:coat 10000, 2 returns 10000, 2 shipping -1000, 2 taxes -2200, " +
+		"2 total_sales -13200"
 	const sale = "1 sold:coat 10000, 1 total_sales 10000, 1 units:coat 1"
 	for name, c := range map[string]struct {
 		events []string
@@ -100,6 +106,20 @@ func TestEachStepOfAnOrderHasItsOwnFigures(t *testing.T) {
 			"2 units:hat 1, 3 returned:coat 6000, 3 returns 6000, 3 total_sales -6000"},
 		"an edit is taken back": {[]string{placed, paid, order("updated", "130", coat, line("hat", "30", "")),
 			order("updated", "100", coat)}, sale},
+		"an exchange is taken back and repeated": {[]string{placed, paid, order("updated", "100", hat),
+			order("updated", "100", coat), order("updated", "100", hat)},
+			sale + ", 2 returned:coat 10000, 2 returns 10000, 2 sold:hat 10000, 2 units:hat 1, " +
+				"3 returned:hat 10000, 3 returns 10000, 3 sold:coat 10000, 3 units:coat 1, " +
+				"4 returned:coat 10000, 4 returns 10000, 4 sold:hat 10000, 4 units:hat 1"},
+		"shipping is refunded before a tip": {[]string{taxed, `payment.captured "amount":"147"`,
+			`payment.refunded "amount":"137"`}, nearlyAllBack},
+		"the same with a named line": {[]string{taxed, `payment.captured "amount":"147"`,
+			`payment.refunded "amount":"137","items":[{"id":"coat","quantity":1}]`}, nearlyAllBack},
+		"a refunded line isn't cancelled too": {[]string{order("created", "200", coat, hat),
+			`payment.captured "amount":"130"`, `payment.refunded "amount":"100","items":[{"id":"hat","quantity":1}]`,
+			`order.cancelled "cancel_reason":"x"`},
+			"1 sold:coat 10000, 1 sold:hat 10000, 1 total_sales 20000, 1 units:coat 1, 1 units:hat 1, " +
+				"2 returned:hat 10000, 2 returns 10000, 2 total_sales -10000, 3 sold:coat -7000, 3 total_sales -7000"},
 		"a higher price": {[]string{placed, paid, order("updated", "110", line("coat", "110", "")),
 			`payment.captured "amount":"10"`}, sale + ", 3 sold:coat 1000, 3 total_sales 1000"},
 		"all lines are removed": {[]string{placed, `payment.summary "amount":"100"`, order("updated", "0")}, ""},
@@ -114,6 +134,11 @@ func TestEachStepOfAnOrderHasItsOwnFigures(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestADutyIsNotAUnit(t *testing.T) {
+	placed := snapshots(`order.created "total":"9","items":[{"price":"8"},{"price":"1","kind":"duty"}]`)
+	inAnyOrder(t, placed, func(rows factstest.Rows) { expect(t, rows, facts.Orders, "quantity", "1") })
 }
 
 func TestARefundToTwoMethodsLosesNoCent(t *testing.T) {

@@ -145,7 +145,7 @@ func (r *row) summarize(id string, o *table.Order) {
 			r.paidBy(e)
 		}
 	}
-	for _, item := range o.Items {
+	for _, item := range o.OrderedItems() {
 		r.units += item.Quantity
 	}
 }

@@ -66,7 +66,7 @@ func (g *ledger) repay(e *table.Entry, at int64) sales {
 			g.lines[i].part = min(unsettledOf(&g.lines[i]), max(0, keptOf(&g.lines[i])))
 		}
 	}
-	tax, shipping, isExact := g.splitRefund(amount, e.Breakdown, hasAmounts)
+	tax, shipping, isExact := g.splitRefund(amount, e.Breakdown, isNamed, hasAmounts)
 	isShared := g.sum(partOf) == 0 && repaid == 0 && shipping == 0 && len(g.lines) > 1
 	g.limitClaims(amount-tax-shipping, partOf)
 	for i := range g.lines {
@@ -79,22 +79,31 @@ func (g *ledger) repay(e *table.Entry, at int64) sales {
 	other := max(0, g.rest.net()-(g.overpaid-g.repaid)-g.sum(ofGoods(keptOf))-g.sum(ofGoods(partOf)))
 	if isNamed && left > 0 {
 		left, other = max(0, left-other), max(0, other-left)
-		postage := max(0, min(left, g.rest.shipping-shipping))
-		if left -= postage; isExact && !e.Breakdown.GetHasShipping() {
-			shipping += postage
-		}
 	}
-	claim, goods := func(i int, part int64) { g.lines[i].part += part }, g.sum(ofGoods(keptOf))+other
+	goods, postage := g.sum(ofGoods(keptOf))+other, int64(0)
+	if isNamed {
+		postage = left
+	} else if g.hasLineTax && !e.Breakdown.GetHasShipping() { // as in taxOfLines, it comes after the goods
+		postage = left - max(0, goods)
+	}
+	postage = max(0, min(postage, g.rest.shipping-shipping))
+	if left -= postage; isExact && !e.Breakdown.GetHasShipping() {
+		shipping += postage
+	}
+	claim := func(i int, part int64) { g.lines[i].part += part }
 	g.spread(left, other, ofGoods(keptOf), claim)
 	g.spread(left-max(0, goods), 0, ofHeld(keptOf), claim)
 
 	s := sales{counts: g.charged.counts, parts: g.charged.parts, total: -e.AmountMinor, tax: -tax, shipping: -shipping,
 		returns: e.AmountMinor - tax - shipping}
-	parts := make([]int64, len(g.lines))
+	var parts []int64
 	for i := range g.lines {
 		l := &g.lines[i]
 		g.move(&s, move{line: i, at: at, net: l.part, isReturn: true})
-		parts[i], l.returned, l.part = l.part, l.returned+l.part, 0
+		if isShared {
+			parts = append(parts, l.part)
+		}
+		l.returned, l.part = l.returned+l.part, 0
 	}
 	if isShared {
 		g.shared = append(g.shared, sharedRefund{e, parts})
@@ -134,6 +143,9 @@ func (g *ledger) claimStated(e *table.Entry) bool {
 			l.part = max(0, min(r.item(i).GetRefundedMinor()-l.named, l.sold.net-l.returned))
 		}
 		stated, slack := g.sum(g.taxed(partOf)), int64(0)
+		if stated == 0 {
+			continue
+		}
 		for _, other := range g.order.Entries {
 			if isRefund(g.order, other) && e.AtMs+snapshotLag < other.AtMs && other.AtMs <= r.at+snapshotLag {
 				stated, slack = stated-other.AmountMinor, slack+1 // its tax may be rounded otherwise
@@ -160,7 +172,9 @@ func (g *ledger) limitClaims(amount int64, cost func(*line) int64) {
 // splitRefund returns the tax and shipping in a refund, and reports whether the tax is known rather than an average. A
 // refund of all that is left includes all tax and shipping. Any other has the parts that it states, or the tax of its
 // lines, or else the order's share of tax.
-func (g *ledger) splitRefund(amount int64, stated *table.Breakdown, hasAmounts bool) (tax, shipping int64, _ bool) {
+func (g *ledger) splitRefund(amount int64, stated *table.Breakdown, isNamed, hasAmounts bool) (
+	tax, shipping int64, isExact bool,
+) {
 	rest := g.rest
 	if rest.total -= g.overpaid - g.repaid; amount >= rest.money() {
 		return rest.tax, rest.shipping, true
@@ -170,7 +184,7 @@ func (g *ledger) splitRefund(amount int64, stated *table.Breakdown, hasAmounts b
 		return min(rest.tax, stated.TaxMinor), shipping, true
 	}
 	if g.hasLineTax {
-		return min(rest.tax, g.taxOfLines(amount, shipping)), shipping, true
+		return min(rest.tax, g.taxOfLines(amount, shipping, isNamed)), shipping, true
 	}
 	if goods := amount - g.sum(ofHeld(partOf)); goods > 0 {
 		tax = min(rest.tax, event.Share(rest.tax, goods, rest.total))
@@ -182,7 +196,8 @@ func (g *ledger) splitRefund(amount int64, stated *table.Breakdown, hasAmounts b
 }
 
 // taxOfLines returns the tax in a refund by the rates of what it goes to: its lines, the shipping, and the other goods.
-func (g *ledger) taxOfLines(amount, shipping int64) (tax int64) {
+// If it names no lines, the shipping comes last.
+func (g *ledger) taxOfLines(amount, shipping int64, isNamed bool) (tax int64) {
 	take := func(net, gross int64) {
 		if part := min(amount, gross); part > 0 {
 			amount, tax = amount-part, tax+event.Share(gross-net, part, gross)
@@ -205,8 +220,10 @@ func (g *ledger) taxOfLines(amount, shipping int64) (tax int64) {
 		if amount-gross <= slack {
 			return tax + amount - net
 		}
-		take(net, gross)
-		takeShipping(g.rest.shipping - shipping)
+		if take(net, gross); isNamed {
+			takeShipping(g.rest.shipping - shipping)
+			shipping = g.rest.shipping
+		}
 	}
 	take(g.sum(ofGoods(keptOf)), g.sum(ofGoods(g.taxed(keptOf))))
 	takeShipping(g.rest.shipping - shipping)

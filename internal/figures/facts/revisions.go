@@ -2,6 +2,7 @@ package facts
 
 import (
 	"cmp"
+	"math"
 	"slices"
 
 	"weir/topology/event"
@@ -24,15 +25,7 @@ func (g *ledger) listRevisions() {
 		g.revisions = append(g.revisions, revision{o.CreatedAtMs, g.all})
 		return
 	}
-	current := revision{o.CurrentSince(), g.all}
-	for _, r := range o.Revisions {
-		g.revisions = append(g.revisions, revision{r.SinceMs, g.align(r.Items)})
-	}
-	if i := slices.IndexFunc(g.revisions, func(r revision) bool { return r.at > current.at }); i >= 0 {
-		g.revisions = slices.Insert(g.revisions, i, current)
-		current.at = g.updateAfter(g.revisions[len(g.revisions)-1].at) // an edit was taken back
-	}
-	g.revisions = append(g.revisions, current)
+	g.listStates()
 
 	// An export may name its products in its own way, and its lines would then all seem to have been exchanged.
 	known := len(g.all)
@@ -42,6 +35,34 @@ func (g *ledger) listRevisions() {
 		g.revisions = slices.Insert(g.revisions, 0, revision{min(o.CreatedAtMs, g.revisions[0].at), placed})
 	}
 	g.backdateDuties()
+}
+
+// listStates lists the states that snapshots have shown. The order stores each of them once, with the times at which
+// it was first and last seen. If another state lies between those, an edit was taken back, and the state is repeated.
+func (g *ledger) listStates() {
+	type sighting struct {
+		revision
+		state  int
+		isLast bool
+	}
+	var all []sighting
+	add := func(first, last int64, items []*table.Item) {
+		state := len(all)
+		all = append(all, sighting{revision{first, items}, state, false}, sighting{revision{last, items}, state, true})
+	}
+	current := g.all
+	for _, r := range g.order.Revisions {
+		add(r.SinceMs, r.SeenAtMs, g.align(r.Items))
+	}
+	add(g.order.CurrentSince(), math.MaxInt64, current)
+	slices.SortStableFunc(all, func(a, b sighting) int { return cmp.Compare(a.at, b.at) })
+	for i, s := range all {
+		if !s.isLast {
+			g.revisions = append(g.revisions, s.revision)
+		} else if before := all[i-1]; before.state != s.state {
+			g.revisions = append(g.revisions, revision{min(s.at, g.updateAfter(before.at)), s.items})
+		}
+	}
 }
 
 // align returns a list of lines in the ledger's order, and adds those that the ledger doesn't have yet.
