@@ -101,6 +101,9 @@ func (u *Understanding) guessesFor(succeeded []string, resumed []Guess) (all []G
 	isAnyConfirmed := slices.ContainsFunc(u.Tables, isConfirmed)
 	for i, t := range u.Tables {
 		if g, ok := u.guesses[i]; ok && (isConfirmed(t) || isAnyConfirmed && t.Preset != "") {
+			for _, c := range u.assumedStatuses() {
+				g.Paid = append(g.Paid, c.hash())
+			}
 			add(g)
 		}
 	}

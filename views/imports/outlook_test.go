@@ -160,6 +160,18 @@ func TestAnotherReadingReplacesTheFirstEvenIfItIsInterrupted(t *testing.T) {
 	}
 }
 
+func TestANewStatusIsNotPaidBecauseEarlierOnesWere(t *testing.T) {
+	w := newCurrentWeir()
+	w.mustLoad(t, Answers{Accept: []string{acceptPaid}}, "a.csv", strings.ReplaceAll(dollars, "paid", "open"))
+	w.mustLoad(t, Answers{}, "b.csv", salesHeader+"3,2024-03-16,cy,$1.50,Open\n")
+	const later = salesHeader + "4,2024-03-17,di,$2.50,open\n5,2024-03-18,ed,$3.50,pending\n"
+	if _, _, err := w.load(t, Answers{}, "c.csv", later); !strings.Contains(fmt.Sprint(err), `"pending" in 1 order`) {
+		t.Fatalf("got %v", err)
+	}
+	w.mustLoad(t, Answers{Statuses: map[string]string{"pending": noStep}}, "c.csv", later)
+	w.want(t, "1 1050/1050 USD, 2 2050/2050 USD, 3 150/150 USD, 4 250/250 USD, 5 350/0 USD")
+}
+
 func TestAnotherFileDoesNotChangeTheCurrencyOfUnpaidOrders(t *testing.T) {
 	w, unpaid := newCurrentWeir(), strings.ReplaceAll(dollars, "paid", "pending")
 	_, first := w.mustLoad(t, Answers{}, "a.csv", unpaid)

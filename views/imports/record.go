@@ -61,8 +61,9 @@ type FileInfo struct {
 
 // Guess is a way to read tables with a certain header, which a person has confirmed.
 type Guess struct {
-	Header  string  `json:"header" doc:"a hash of the names of the columns"`
-	Answers Answers `json:"answers"`
+	Header  string   `json:"header" doc:"a hash of the names of the columns"`
+	Answers Answers  `json:"answers"`
+	Paid    []string `json:"paid,omitempty" doc:"hashes of the statuses that counted as paid without a payment"`
 }
 
 // Undo says who has taken an import back, and with what result so far.

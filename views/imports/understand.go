@@ -91,6 +91,9 @@ func understand(ctx context.Context, files []File, o Options, past *past) (*Unde
 	if u, err = u.check(ctx, o.Answers, read); len(u.Questions) == 0 {
 		u.Questions = append(u.Questions, u.doubtQuestions()...)
 	}
+	if len(u.Questions) == 0 && u.match == nil && !slices.Contains(o.Accept, acceptPaid) {
+		u.Questions = append(u.Questions, u.newStatusQuestions(past)...)
+	}
 	u.foreseeSales()
 	if err == nil && len(u.Questions) == 0 && o.To != nil && u.Preview.Events > 0 {
 		if u.plan, err = u.look(ctx, o.target, past); err == nil {

@@ -127,6 +127,28 @@ func (u *Understanding) salesOption(takes func(*crosscheck.OrderGroup) bool) Opt
 	return o
 }
 
+// assumedStatuses returns the statuses whose orders count as paid, although neither they nor an answer say so.
+func (u *Understanding) assumedStatuses() []StatusCount {
+	return slices.DeleteFunc(slices.Clone(u.Statuses), func(c StatusCount) bool {
+		return !u.AssumesPaid || c.Paid == 0 || u.answers.meaningOf(c.Column, c.Value) != "" ||
+			slices.ContainsFunc(c.Steps, func(step string) bool { return step != join.Authorized })
+	})
+}
+
+func (c *StatusCount) hash() string { return shortHash([]string{c.Column, strings.ToLower(c.Value)}) }
+
+// newStatusQuestions asks about the statuses that would count as paid only because an earlier file's others did.
+func (u *Understanding) newStatusQuestions(p *past) (all []Question) {
+	for _, c := range u.assumedStatuses() {
+		wasPaid := func(g Guess) bool { return slices.Contains(g.Paid, c.hash()) }
+		knows := func(r Record) bool { return r.stands() && slices.ContainsFunc(r.Guesses, wasPaid) }
+		if !slices.ContainsFunc(p.records, knows) {
+			all = append(all, c.question("which no earlier import has counted as paid"))
+		}
+	}
+	return all
+}
+
 // hasPreset reports whether some table is a known export.
 func (s *survey) hasPreset() bool {
 	return slices.ContainsFunc(s.readings, func(r detect.Reading) bool { return r.Preset != "" })
