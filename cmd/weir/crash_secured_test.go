@@ -30,7 +30,7 @@ import (
 // notExercised matches the ACLs that this test never triggers, such as those for alerts, dead letters, checkouts,
 // expired orders, records with other keys and manual changes. Some topics already exist, so a view server doesn't
 // create them. Admins can add receivers and connections while weir runs, so their ACLs are always printed. So are
-// those for imports, the audit log and weir replay.
+// those for holds, imports, the audit log and weir replay.
 var notExercised = regexp.MustCompile(`shop-alerts Write|dead-letters|alert-commands|-writer|erasures Read|` +
 	`forwarded Write|weir-process topic shop-weir-archive (Read|Write)|` +
 	`weir-serve topic shop-weir-(rules|metric-book|assessments|incident-events|lists|imports|learning|settings) Write|` +
@@ -39,7 +39,7 @@ var notExercised = regexp.MustCompile(`shop-alerts Write|dead-letters|alert-comm
 	`weir-serve topic (orders|payments|shipments|accounts|products) Write|weir-serve topic shop-weir-(tokens|audit) |` +
 	`weir-serve topic shop-weir-(imports|learning|settings|monitors|panels) DescribeConfigs|` +
 	`weir-replay topic \S+-(table|forwarded) Describe|weir-serve topic shop-weir-health Create|` +
-	`weir-serve \w+ shop-weir-(cases|case-events|digests|connections|webhooks-settings-|incident-events Read)`)
+	`weir-serve \w+ shop-weir-(cases|case-events|digests|connections|holds|webhooks-settings-|incident-events Read)`)
 
 // TestSecuredKafkaAndCrash runs weir against Apache Kafka with TLS and ACLs. Each command uses a different
 // authentication method and has exactly the ACLs that weir prints for it. The authorizer's log then shows that none of

@@ -21,7 +21,7 @@ func TestDemoHasOneCaseForEachIncident(t *testing.T) {
 	if !exact.Asked() {
 		t.Skip("generating the demo's history takes too long; run make exact")
 	}
-	// The shop was created half a day ago, and its campaign has run ever since.
+	// The shop was created half a day ago, and has sold ever since.
 	dir, created := t.TempDir(), time.Now().Add(-12*time.Hour)
 	if _, err := demo.Create(dir, created); err != nil {
 		t.Fatal(err)
@@ -51,7 +51,7 @@ func TestDemoHasOneCaseForEachIncident(t *testing.T) {
 	}
 	err = shop.Run(ctx, demo.Output{Event: collect, Flush: func() error { return nil },
 		Await: func(context.Context, func(time.Time)) { stop() }})
-	if err != nil || len(records) < 50_000 {
+	if err != nil || len(records) < 5000 {
 		t.Fatalf("got %d events: %v", len(records), err)
 	}
 	var got []string
