@@ -11,7 +11,7 @@ import (
 // mayHaveStrays is the quick check for isStray that nearly all orders fail.
 func mayHaveStrays(o *table.Order) bool {
 	return o.Created && o.Store != "" && slices.ContainsFunc(o.Entries, func(e *table.Entry) bool {
-		return differ(o.Store, e.Store) && isFromProcessor(e)
+		return (differ(o.Store, e.Store) || precedes(e.AtMs, o)) && isFromProcessor(e)
 	})
 }
 
@@ -138,13 +138,26 @@ func startOf(all []*table.Entry, e *table.Entry) int64 {
 // isStray reports whether an event of a payment provider is for a store that weir has no such order of. Several stores
 // can share the provider's account. A payment of the order's total is taken to be from before or after a move.
 func isStray(o *table.Order, all []*table.Entry, e *table.Entry) bool {
-	if !isFromProcessor(e) || !differ(o.Store, storeOf(all, e)) {
+	if !isFromProcessor(e) {
+		return false
+	}
+	if store := storeOf(all, e); !differ(o.Store, store) && (store != "" || !precedes(startOf(all, e), o)) {
 		return false
 	}
 	return !slices.ContainsFunc(all, func(paid *table.Entry) bool {
 		return paid.Reference == e.Reference && isOutcome(paid) && hasHadTotal(o, paid.AmountMinor, paid.Currency) &&
 			max(paid.AtMs-o.CreatedAtMs, o.CreatedAtMs-paid.AtMs) < reusedAfter.Milliseconds()
 	})
+}
+
+// precedes reports whether a time is before a store gave an order its number. A payment that knew the number by then
+// has it from another store. This is limited to the stores whose own payments namedPayments recognizes.
+func precedes(at int64, o *table.Order) bool {
+	if o.Store == "" || at >= o.CreatedAtMs-aheadOfOrder.Milliseconds() {
+		return false
+	}
+	created := o.Creation()
+	return created != nil && !created.TimeAssumed && has(created, provider.FromState)
 }
 
 func hasHadTotal(o *table.Order, amountMinor int64, currency string) bool {

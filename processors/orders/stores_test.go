@@ -47,6 +47,7 @@ func TestStoresKeepTheirOrdersApartInAnyOrder(t *testing.T) {
 		"[a 4000 of 4000, 3 events]":                           slices.Concat(a[:1], stripe("moved", 4000)),
 		"[b 2500 of 2500, 3 events][a 0 of 4000, 1 events]": slices.Concat(a[:1], wooOrder("b", noon-day, 2500)[:1],
 			stripe("b", 2500)),
+		"[ 0 of 0, 2 events][c 0 of 4000, 1 events]": slices.Concat(wooOrder("c", noon+2*day, 4000)[:1], stripe("", 2500)),
 	} {
 		for seed := range uint64(20) {
 			b := inAnyOrder(t, rand.New(rand.NewPCG(seed, 0)), Input{Rules: loadRules(t, watchful)}, events)
