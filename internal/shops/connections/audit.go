@@ -25,6 +25,8 @@ const (
 	lastsAfter  = 6 * time.Hour
 	// maxFetches limits the requests for one comparison's differences.
 	maxFetches = 1000
+	// maxRereads is how often a day is read again if it seems to have no payments.
+	maxRereads = 3
 )
 
 // audit is a comparison in progress. It is kept while days differ, so that only those are read again.
@@ -36,8 +38,9 @@ type audit struct {
 
 	unread, pending []day // newest first
 	missing         []difference
-	hasNews         bool // a day was read since both sides were last compared
-	hasFetched      bool // in this round
+	rereads         map[day]int // how many are left for the days that seem to have no payments
+	hasNews         bool        // a day was read since both sides were last compared
+	hasFetched      bool        // in this round
 }
 
 // compareBooks takes one step of the comparison: it reads a day, fetches an order, or compares both sides.
@@ -77,7 +80,7 @@ func (p *poller) beginAudit(ctx context.Context) error {
 	}
 	zone := zoneOf(p.position.Account.TimeZone, p.shopZone())
 	a := &audit{yesterday: dayOf(p.position.Polled.Add(-afterMidnight), zone).plus(-1), zone: zone,
-		theirs: map[day][]Line{}, remarks: map[day][]Remark{"": p.remarks}, hasNews: true}
+		theirs: map[day][]Line{}, remarks: map[day][]Remark{"": p.remarks}, rereads: map[day]int{}, hasNews: true}
 	for d, oldest := a.yesterday, p.oldestDay(a.yesterday, zone); d >= oldest; d = d.plus(-1) {
 		a.unread = append(a.unread, d)
 	}
@@ -109,6 +112,12 @@ func (p *poller) readDay(ctx context.Context) error {
 		return nil
 	} else if err != nil {
 		return err
+	}
+	if hasSale(lines) {
+		delete(a.rereads, d)
+	} else if a.rereads[d] > 1 {
+		a.rereads[d]--
+		return nil
 	}
 	_, isReread := a.theirs[d]
 	a.unread, a.theirs[d], a.remarks[d], a.hasNews = a.unread[1:], lines, p.remarks, true
@@ -160,6 +169,9 @@ func (p *poller) finishAudit(ctx context.Context) (time.Duration, error) {
 		if err := p.stream.EachOrder(ctx, func(id string, row *table.Order) { ours.add(id, row) }); err != nil {
 			return 0, fmt.Errorf("read weir's own orders: %w", err)
 		}
+		if a.doubtEmptyDays(ours.unlisted) {
+			return 0, nil
+		}
 		result := compare(a.theirs, ours.lines(), a.zone)
 		if a.hasNews = false; !a.hasFetched && len(result.differences) > 0 {
 			a.missing, a.unread, a.hasFetched = p.unfetched(result.differences, now), result.differingDays(), true
@@ -190,6 +202,21 @@ func (p *poller) finishAudit(ctx context.Context) (time.Duration, error) {
 	slices.Reverse(a.unread)
 	tomorrow := a.yesterday.plus(2).start(a.zone).Add(afterMidnight + p.of.Interval)
 	return min(again, max(time.Until(tomorrow), time.Minute)), nil
+}
+
+// doubtEmptyDays has the days read again on which only weir has payments, and reports whether there are any. Those
+// payments may be another account's, so they are no difference. A lost page would therefore pass for an agreement.
+func (a *audit) doubtEmptyDays(withPayments map[day]bool) bool {
+	for _, d := range slices.Backward(slices.Sorted(maps.Keys(a.theirs))) {
+		if withPayments[d] && !hasSale(a.theirs[d]) && a.rereads[d] == 0 {
+			a.unread, a.rereads[d] = append(a.unread, d), maxRereads
+		}
+	}
+	return len(a.unread) > 0
+}
+
+func hasSale(lines []Line) bool {
+	return slices.ContainsFunc(lines, func(line Line) bool { return !line.IsRefund })
 }
 
 // unfetched returns a difference for each order that is worth fetching. One that fetching hasn't changed is left alone

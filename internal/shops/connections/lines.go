@@ -34,6 +34,7 @@ type ledger struct {
 	pays     bool
 	store    provider.Store
 	from, to time.Time
+	zone     *time.Location
 	numbers  map[string]string // of the provider's lines, by their Ref
 	refs     map[string]string // likewise, by their order's id in weir
 	freeAt   map[string]int64  // the times of the provider's sales of 0, by their Ref
@@ -49,6 +50,7 @@ type ledger struct {
 	certain    map[string]bool // the Refs of the orders that name the store
 	unrefunded []ownLine
 	notes      []ownLine
+	unlisted   map[day]bool // days with captures that the provider's side lacks
 	matching
 }
 
@@ -56,7 +58,7 @@ type ledger struct {
 func newLedger(of *Provider, pays bool, store provider.Store, theirs map[day][]Line, zone *time.Location) *ledger {
 	l := &ledger{of: of, pays: pays, store: store, numbers: map[string]string{}, certain: map[string]bool{},
 		refs: map[string]string{}, freeAt: map[string]int64{}, theirs: theirs, recorded: withSales(theirs),
-		matching: matching{paid: map[string]Line{}}}
+		matching: matching{paid: map[string]Line{}}, zone: zone, unlisted: map[day]bool{}}
 	for d, lines := range theirs {
 		from, to := d.start(zone).Add(-sameMoment), d.plus(1).start(zone).Add(sameMoment)
 		if l.from.IsZero() || from.Before(l.from) {
@@ -107,6 +109,8 @@ func (l *ledger) addPayments(id string, o *table.Order) {
 		}
 		if _, isTheirs := l.numbers[ref]; isTheirs {
 			l.enter(&l.all, ownLine{Line: Line{Ref: ref}, orderID: id, name: ref}, e)
+		} else if ref != "" && t == event.PaymentCaptured && e.AtMs >= l.from.UnixMilli() {
+			l.unlisted[dayOf(time.UnixMilli(e.AtMs), l.zone)] = true
 		}
 	}
 }
