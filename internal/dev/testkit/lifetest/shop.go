@@ -152,8 +152,11 @@ func (s *shop) report(events []event.Event) order {
 				o.books[entry{metric, day, currency}] = amount
 			}
 		}
-		if !slices.ContainsFunc(o.deliveries, isInTestMode) {
-			o.books[entry{"orders", day, events[0].Currency}] = int64(len(o.ids))
+		for _, id := range o.ids {
+			isNumber := strings.Trim(id, "0123456789") == "" // a declined checkout at Shopify has only a payment's id
+			if isNumber && !slices.ContainsFunc(o.deliveries, isInTestMode) {
+				o.books[entry{"orders", day, events[0].Currency}]++
+			}
 		}
 		return o
 	}
