@@ -9,6 +9,7 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"weir/topology/event"
+	"weir/topology/event/provider"
 	"weir/topology/outcome"
 	"weir/topology/table"
 	"weir/topology/window"
@@ -105,7 +106,7 @@ func (j *judging) over(r *orderRule, kind event.Type, sum, most int64, text stri
 	switch {
 	case sum <= most || o.Currency == "",
 		kind == event.PaymentCaptured && !o.HasTotal(false),
-		kind == event.PaymentRefunded && paidElsewhere(o):
+		kind == event.PaymentRefunded && (paidElsewhere(o) || lacksCapture(o)):
 		return
 	}
 	limit := most + r.tolerance.of(most, o.Currency)
@@ -132,6 +133,18 @@ func (j *judging) over(r *orderRule, kind event.Type, sum, most int64, text stri
 				}
 			})
 	}
+}
+
+// lacksCapture reports whether a payment provider has refunded a payment whose capture the order doesn't have. It
+// refunds only what it has captured, so the capture is still on its way, as when it moves here from another order.
+func lacksCapture(o *table.Order) bool {
+	return slices.ContainsFunc(o.Entries, func(refund *table.Entry) bool {
+		isCapture := func(e *table.Entry) bool {
+			return event.Type(e.Type) == event.PaymentCaptured && e.Reference == refund.Reference
+		}
+		return counts(refund, event.PaymentRefunded) && provider.TraitsOf(refund.EventId, "")&provider.FromProcessor != 0 &&
+			!slices.ContainsFunc(o.Entries, isCapture)
+	})
 }
 
 // wasDue reports whether a sum was within the order's total at the time of a capture, or at any time since. Removing an
