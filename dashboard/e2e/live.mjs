@@ -14,6 +14,9 @@ export function live(at) {
     for (const [one, path] of [[page, '/?range=24h'], [report, '/reports?range=all']]) {
       const seen = new Set()
       one.on('request', r => seen.has(r.url()) ? repeated.push(r.url()) : seen.add(r.url()))
+      // The advice reloads when the rules in the status change. A status that comes late is no such change.
+      const advised = one.waitForRequest('**/v1/advice')
+      await one.route('**/v1/status', route => advised.then(() => route.continue()))
       await one.goto(shop.url + path)
       await drawn(one)
     }

@@ -11,12 +11,13 @@ const RETRY_MS = 5000
 const questionOf = path => path?.replace(/(?<=[?&](before_)?(from|to)=)[^&]*/g, '') + location.href
 
 /**
- * Follows a route, and counts toward the header's state. It reloads at once when `version` changes. When a range rolls
- * over, the old data stays until the new has arrived. A path of null loads nothing.
+ * Follows a route, and counts toward the header's state. It reloads at once when `version` changes, except from
+ * undefined, which means that the version hasn't loaded yet. When a range rolls over, the old data stays until the new
+ * has arrived. A path of null loads nothing.
  * @param {string | null} path @param {import('./follow.js').Options & {version?: unknown}} options
  * @returns {import('./follow.js').Followed}
  */
-export function useLive(path, { version = '', ...options } = {}) {
+export function useLive(path, { version, ...options } = {}) {
   const [, redraw] = useReducer(n => n + 1, 0)
   const own = useRef({}).current
   if (own.path !== path) {
@@ -30,7 +31,7 @@ export function useLive(path, { version = '', ...options } = {}) {
     redraw()
   }, options), [state])
   useEffect(() => {
-    if (own.version !== version) state.reload()
+    if (own.version !== undefined && own.version !== version) state.reload()
     own.version = version
   }, [version])
   clock.value // ages such as "3 min ago" move on although the data stays
