@@ -106,7 +106,7 @@ func (j *judging) over(r *orderRule, kind event.Type, sum, most int64, text stri
 	switch {
 	case sum <= most || o.Currency == "",
 		kind == event.PaymentCaptured && !o.HasTotal(false),
-		kind == event.PaymentRefunded && (paidElsewhere(o) || lacksCapture(o)):
+		kind == event.PaymentRefunded && paidElsewhere(o):
 		return
 	}
 	limit := most + r.tolerance.of(most, o.Currency)
@@ -114,8 +114,9 @@ func (j *judging) over(r *orderRule, kind event.Type, sum, most int64, text stri
 		return
 	}
 	sum = 0
+	isJudged := func(e *table.Entry) bool { return j.ours(e, kind) && !lacksCapture(o, e) }
 	for i, e := range o.Entries {
-		if !j.ours(e, kind) {
+		if !isJudged(e) {
 			continue
 		}
 		if sum += e.AmountMinor; sum <= limit || !j.settled(r, e) || j.known(paymentKey(e)) {
@@ -127,7 +128,7 @@ func (j *judging) over(r *orderRule, kind event.Type, sum, most int64, text stri
 		j.payment(r, e, &table.Predicate{Text: r.tolerance.widen(text), Operator: ">", Observed: j.money(sum), Threshold: j.money(limit)},
 			func(yield func(*table.Entry) bool) {
 				for _, e := range o.Entries[:i+1] {
-					if j.ours(e, kind) && !yield(e) {
+					if isJudged(e) && !yield(e) {
 						return
 					}
 				}
@@ -135,16 +136,14 @@ func (j *judging) over(r *orderRule, kind event.Type, sum, most int64, text stri
 	}
 }
 
-// lacksCapture reports whether a payment provider has refunded a payment whose capture the order doesn't have. It
+// lacksCapture reports whether an event is a payment provider's refund whose capture the order doesn't have. A provider
 // refunds only what it has captured, so the capture is still on its way, as when it moves here from another order.
-func lacksCapture(o *table.Order) bool {
-	return slices.ContainsFunc(o.Entries, func(refund *table.Entry) bool {
-		isCapture := func(e *table.Entry) bool {
-			return event.Type(e.Type) == event.PaymentCaptured && e.Reference == refund.Reference
-		}
-		return counts(refund, event.PaymentRefunded) && provider.TraitsOf(refund.EventId, "")&provider.FromProcessor != 0 &&
-			!slices.ContainsFunc(o.Entries, isCapture)
-	})
+func lacksCapture(o *table.Order, refund *table.Entry) bool {
+	isCapture := func(e *table.Entry) bool {
+		return event.Type(e.Type) == event.PaymentCaptured && e.Reference == refund.Reference
+	}
+	return counts(refund, event.PaymentRefunded) && provider.TraitsOf(refund.EventId, "")&provider.FromProcessor != 0 &&
+		!slices.ContainsFunc(o.Entries, isCapture)
 }
 
 // wasDue reports whether a sum was within the order's total at the time of a capture, or at any time since. Removing an

@@ -225,8 +225,11 @@ func TestRefundsOverCaptures(t *testing.T) {
 	}
 	early := life(refund("13:00", 1, "p1"))
 	early.Entries[1].EventId = "stripe:ch_1:refunded:1"
+	both := life(capture1("12:01", 2000, "p2"), early.Entries[1], refund("13:01", 2001, "p2"))
 	tell(t, ordered(t, reconcile("refunds_over_captures", "", 0), "payment"), []tale{
 		{"a provider's refund arrives before its capture", early, 0, ""},
+		{"that excuses no other refund", both, 0,
+			"payment:p2 at 13:01: [refunded > captured: 20.01 EUR > 20.00 EUR, 1 events]"},
 		{"all of it", life(capture1("12:01", 2000, "p1"), refund("13:00", 1500, "p1"), refund("13:01", 500, "p1")), 0, ""},
 		{"more", life(capture1("12:01", 2000, "p1"), refund("13:00", 1500, "p1"), refund("13:01", 501, "p2")), 0,
 			"payment:p2 at 13:01: [refunded > captured: 20.01 EUR > 20.00 EUR, 2 events]"},
