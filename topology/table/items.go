@@ -1,6 +1,7 @@
 package table
 
 import (
+	"cmp"
 	"slices"
 
 	"weir/topology/event"
@@ -40,21 +41,37 @@ func (o *Order) CurrentSince() int64 {
 }
 
 // Origins returns the index in Items of each current line, or -1 for one that was added later. Lines are paired by
-// their ids, and then by product, because some shops replace all lines when one changes.
+// their ids, and then by product, because some shops replace all lines when one changes. Among the lines of one
+// product, those that look alike are paired first, because an export may list them in another order.
 func (o *Order) Origins() []int {
 	current := o.CurrentItems()
 	origins, isTaken := slices.Repeat([]int{-1}, len(current)), make([]bool, len(o.Items))
-	for _, needsID := range []bool{true, false} {
+	for _, fits := range pairings {
 		for i, item := range current {
 			for k := 0; k < len(o.Items) && origins[i] < 0; k++ {
-				if first := o.Items[k]; !isTaken[k] && (needsID && item.isLine(first) ||
-					!needsID && item.ProductId == first.ProductId && (item.ProductId != "" || item.Kind == first.Kind)) {
+				if !isTaken[k] && fits(item, o.Items[k]) {
 					origins[i], isTaken[k] = k, true
 				}
 			}
 		}
 	}
 	return origins
+}
+
+// pairings are the ways to recognize a line, from the most certain.
+var pairings = []func(a, b *Item) bool{
+	(*Item).isLine,
+	func(a, b *Item) bool { return a.isProduct(b) && a.Quantity == b.Quantity && a.charged() == b.charged() },
+	func(a, b *Item) bool { return a.isProduct(b) && a.Quantity == b.Quantity },
+	(*Item).isProduct,
+}
+
+func (i *Item) isProduct(other *Item) bool {
+	return i.ProductId == other.ProductId && (i.ProductId != "" || i.Kind == other.Kind)
+}
+
+func (i *Item) charged() int64 {
+	return cmp.Or(i.AmountMinor, i.Quantity*i.PriceMinor) - i.DiscountMinor
 }
 
 // isLine reports whether two items have the same line id. A warehouse may number a parcel's lines in its own way, which
