@@ -73,8 +73,8 @@ func idOf(ev *event.Event) uint64 {
 	return xxhash.Sum64String(ev.ID)
 }
 
-// twinOf returns the order that an order.created reports again, if one of the two reports is provisional. Customers
-// and totals aren't compared, because an export rarely has the same ones as a webhook.
+// twinOf returns the order that an order.created reports again, if one of the two reports is provisional. Within one
+// store, customers and totals aren't compared, because an export rarely has the same ones as a webhook.
 func twinOf(row *table.Order, ev *event.Event) (twin *table.Order) {
 	if ev.Type != event.OrderCreated || !row.Created {
 		return nil

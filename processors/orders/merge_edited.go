@@ -47,6 +47,8 @@ func compareEdited(o *table.Order, ev *event.Event, arrived, stored *table.Entry
 	case ev.Type == event.PaymentSummary && stored.AtMs == o.CreatedAtMs && later > time.Hour:
 		return -1 // it was only assumed to be from the checkout
 	case !stored.Imported:
+	case ev.Type == event.OrderCreated && 0 < arrived.AmountMinor && arrived.AmountMinor < stored.AmountMinor:
+		return -1 // the total only grows, and the stored one may be from a later export than its snapshot says
 	case ev.Type == event.OrderCreated && arrived.AmountMinor != stored.AmountMinor &&
 		min(arrived.AmountMinor, stored.AmountMinor) > 0, ev.Type == event.PaymentSummary && later != 0:
 		return cmp.Compare(arrived.SnapshotAtMs, stored.SnapshotAtMs) // a later edit doesn't correct the sale

@@ -160,7 +160,11 @@ func allocate(entries []*table.Entry, effects []effect, like *table.Entry) {
 	}
 	var gap, allocated int64
 	for _, i := range summaries {
-		gap = max(gap, uncoveredAt(entries[i], horizon(entries[i])))
+		e := entries[i]
+		gap = max(gap, uncoveredAt(e, horizon(e)))
+		if credit := creditIn(entries, e); credit > 0 {
+			gap = max(gap, min(credit, uncoveredAt(e, e.SnapshotAtMs)))
+		}
 	}
 	slices.SortStableFunc(summaries, func(a, b int) int { return cmp.Compare(rank(entries[a]), rank(entries[b])) })
 	for _, i := range summaries {
@@ -168,6 +172,26 @@ func allocate(entries []*table.Entry, effects []effect, like *table.Entry) {
 		effects[i] = effect{undone: share == 0, amountMinor: share}
 		allocated += share
 	}
+}
+
+// creditIn returns the part of an imported summary that a gift card or store credit has paid, less the captures that
+// may repeat it. A payment provider's capture after the export, as for an added line, is never that money.
+func creditIn(entries []*table.Entry, summary *table.Entry) int64 {
+	if !summary.Imported || !summary.IsCaptureSummary() ||
+		summary.Source != event.MethodGiftCard && summary.Source != event.MethodStoreCredit {
+		return 0
+	}
+	var before, repeated int64
+	for _, e := range entries {
+		switch {
+		case !isSameMoney(e, summary) || isFromProcessor(e):
+		case !e.Summary:
+			repeated += e.AmountMinor
+		case e.StatedMinor < summary.StatedMinor:
+			before = max(before, e.StatedMinor)
+		}
+	}
+	return summary.StatedMinor - before - repeated
 }
 
 // firstConverted returns the time of the first live event of a summary's type, if all of them are in other currencies,

@@ -42,6 +42,12 @@ const (
 	LineDuty     = "duty"
 )
 
+// The payment methods that spend money which the shop already holds.
+const (
+	MethodGiftCard    = "gift_card"
+	MethodStoreCredit = "store_credit"
+)
+
 // lineGoods is the default of items.kind, which events leave empty.
 const lineGoods = "goods"
 

@@ -48,7 +48,7 @@ func (o *shopifyOrder) listDuties() {
 // shopifyMethod returns the payment method of a gateway.
 func shopifyMethod(gateway text) text {
 	if gateway == "shopify_store_credit" {
-		return "store_credit"
+		return event.MethodStoreCredit
 	}
 	return gateway
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"weir/internal/figures/facts"
+	"weir/topology/event"
 	"weir/topology/metric"
 )
 
@@ -47,7 +48,7 @@ var (
 )
 
 // The payment methods that spend money which the shop already holds.
-const giftCard, storeCredit = "gift_card", "store_credit"
+const giftCard, storeCredit = event.MethodGiftCard, event.MethodStoreCredit
 
 func captured(where ...facts.Condition) []Term {
 	return eventSum("amount", append(where, is("type", capture))...)
