@@ -91,7 +91,11 @@ func TestAnOrderThatIsOlderThanTheRetentionNamesTheLinesThatStripeRefunds(t *tes
 			"status":"success","amount":"14.99","currency":"EUR","created_at":"2026-09-01T08:00:00Z"}]}]`),
 	} {
 		s := Settings{Retention: 180 * 24 * time.Hour, Payments: []string{"stripe"}, Aliases: true}
-		if got := summarize(t, name, body, s); !slices.Equal(got, []string{"2026-09-01 08:00:00 order.updated of 1001"}) {
+		want := []string{"2026-09-01 08:00:00 order.updated of 1001"}
+		if name == "shopify" { // its refund has a time, so its details can find Stripe's
+			want = append(want, "2026-09-01 08:00:00 payment.refunded of 1001 0.00 EUR")
+		}
+		if got := summarize(t, name, body, s); !slices.Equal(got, want) {
 			t.Errorf("%s: got %q", name, got)
 		}
 		events, _ := ByName(name).Events([]byte(body), s)

@@ -130,9 +130,7 @@ func (o *shopifyOrder) refundRecords(f *shopifyRefund, s *Settings) (all []recor
 	}
 	for _, r := range records {
 		all = append(all, s.unreported(r.Method, []record{r})...)
-		if !s.isExpired(o.ProcessedAt, o.UpdatedAt) { // see refundedLines
-			all = append(all, s.refundDetails(r.Method, []record{r})...)
-		}
+		all = append(all, s.refundDetails(r.Method, []record{r})...)
 	}
 	return all
 }

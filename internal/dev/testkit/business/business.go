@@ -28,7 +28,8 @@ var ingredients = []string{
 
 // MainSeeds connect each kind of store before and after Stripe, and have two stores and two accounts. Together, they
 // have every ingredient. In 16, the first store reaches order numbers that the other has already given to Stripe.
-const MainSeeds = "1,2,5,6,16"
+// In 119, one poll finds two refunds of an order that is a year old.
+const MainSeeds = "1,2,5,6,16,119"
 
 // mainOrders has the order of connecting for the first seeds. Their connections are always days apart.
 var mainOrders = map[uint64][]string{
