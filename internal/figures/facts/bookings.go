@@ -9,7 +9,10 @@ import (
 
 // booking says what an order has added to sales by some time, before refunds. What happens to an order later gets a
 // booking of its own, so that it doesn't change a period that is over.
-type booking struct{ at, total int64 }
+type booking struct {
+	at, total int64
+	isEdit    bool // the total is a new price that hasn't been paid yet
+}
 
 // soldAtOf returns when an order became a sale, or 0. Cancelling an order gives no money back, so it stays one.
 func soldAtOf(o *table.Order) int64 {
@@ -62,18 +65,25 @@ func isCapture(o *table.Order, e *table.Entry) bool {
 }
 
 // appendBookings appends the bookings of a sold order, of which the first is the sale. That has the whole price, even
-// if only a deposit has arrived. Once the order is paid in full or cancelled, its sales follow its money instead.
-// It also returns when that was, or the end of time.
-func appendBookings(all []booking, o *table.Order, soldAt int64) (_ []booking, settledAt int64) {
+// if only a deposit has arrived, and each new price is booked at its edit. Once the order is paid in full or cancelled,
+// its sales follow its money instead.
+func appendBookings(all []booking, o *table.Order, soldAt int64) []booking {
 	price := priceOf(o, soldAt)
 	// A total that is only known as it was after the refunds must not lose them twice.
 	whole := max(price, min(o.CapturedMinor, o.TotalMinor+o.RefundedMinor))
-	all = append(all, booking{soldAt, whole})
+	all = append(all, booking{at: soldAt, total: whole})
 	var paid, refunded int64
 	due, settledAt := o.CreatedTotalMinor, int64(math.MaxInt64)
 	for _, e := range o.Entries {
+		last := &all[len(all)-1]
 		switch t := event.Type(e.Type); {
 		case statesTotal(o, e):
+			// A total that the payments already cover may be from a snapshot that lags behind them.
+			isOwed := e.AtMs < settledAt && due > 0 && e.AmountMinor > paid
+			if isOwed && t == event.OrderUpdated && e.AtMs > last.at && e.AmountMinor != due {
+				last.total = max(due, paid)
+				all = append(all, booking{at: e.AtMs, total: whole, isEdit: true})
+			}
 			due = e.AmountMinor
 			continue
 		case e.Undone:
@@ -90,7 +100,7 @@ func appendBookings(all []booking, o *table.Order, soldAt int64) (_ []booking, s
 			continue
 		}
 		// Money beyond the price is booked with its refund, so that giving it back doesn't lower sales.
-		last, total := &all[len(all)-1], min(paid, whole, price+refunded)
+		total := min(paid, whole, price+refunded)
 		switch isSettled := settledAt <= e.AtMs; {
 		case !isSettled && paid > 0 && paid >= due:
 			last.total, settledAt = min(paid, whole), e.AtMs
@@ -99,8 +109,8 @@ func appendBookings(all []booking, o *table.Order, soldAt int64) (_ []booking, s
 		case e.AtMs <= last.at:
 			last.total = total
 		default:
-			all = append(all, booking{e.AtMs, total})
+			all = append(all, booking{at: e.AtMs, total: total})
 		}
 	}
-	return all, settledAt
+	return all
 }

@@ -12,7 +12,7 @@ func (g *ledger) editUntil(at int64) {
 		g.edit()
 		switch now := g.revisions[g.revision]; {
 		case g.sum(unpaidUnitsOf) > 0 && g.isCovered():
-			g.adjust(max(now.at, g.soldAt), g.charged.money())
+			g.adjust(booking{at: max(now.at, g.soldAt), total: g.charged.money()})
 		case g.sum(unpaidUnitsOf) == 0 && now.refunded() == before: // otherwise the removal has a refund of its own
 			g.reassign(max(now.at, g.soldAt))
 		}
@@ -59,20 +59,23 @@ func (l *line) remove(units int64) {
 }
 
 // adjust books a later change of the order's total. An even exchange leaves the total as it is.
-func (g *ledger) adjust(at, total int64) {
-	before := g.charged.money()
+func (g *ledger) adjust(b booking) {
+	at, total, before := b.at, b.total, g.charged.money()
 	s := sales{counts: g.charged.counts, parts: g.charged.parts, total: total - before}
+	isRemoval := b.isEdit && g.sum(unsettledOf) > 0
 	switch {
-	case total < before:
+	case total < before && !isRemoval:
 		s = g.difference(before, total)
 		g.spread(-s.net(), 0, keptOf, func(i int, part int64) {
 			g.lines[i].unsell(part)
 			g.move(&s, move{line: i, at: at, net: -part})
 		})
-	case g.sum(unpaidOf) > 0 || g.sum(unpaidUnitsOf) > 0:
+	case isRemoval || g.sum(unpaidOf) > 0 || g.sum(unpaidUnitsOf) > 0:
 		if g.sellAdded(&s, at, total); !s.parts.GetHasTax() {
 			s.tax = 0 // as in the sale, it stays in the net sales
 		}
+	case b.isEdit:
+		s = g.difference(before, total)
 	default: // money beyond the price has no tax, and no line comes back with its refund
 		price := min(total, max(before, priceOf(g.order, g.soldAt)))
 		s = g.difference(before, price)

@@ -23,7 +23,8 @@ func lineColumns() []definition {
 		integer("product_sales", Money, "What the line earned, after discounts and without tax",
 			func(r *row) int64 { return known(r.line.sold.net, r.line.hasPrice) }),
 		integer("units_sold", Number, "Units sold, after edits", func(r *row) int64 { return r.line.sold.units }),
-		flag("added_later", "An edit or a further refund added the row", func(r *row) bool { return r.line.isLater }),
+		flag("added_later", "An edit, a further refund or a duty added the row",
+			func(r *row) bool { return r.line.isLater }),
 		moment("sold_at", "When the line was sold", func(r *row) int64 { return r.line.sold.at }),
 		text("line_kind", "gift_card, tip or duty, if the line isn't a sale", func(r *row) string { return r.line.kind }),
 	}

@@ -64,13 +64,12 @@ func (g *ledger) replay(o *table.Order) {
 		changes: g.changes[:0], moves: g.moves[:0]}
 	g.listRevisions()
 	g.listLines()
-	settledAt := int64(math.MaxInt64)
 	if g.soldAt != 0 {
-		g.bookings, settledAt = appendBookings(g.bookings, o, g.soldAt)
+		g.bookings = appendBookings(g.bookings, o, g.soldAt)
 	} else {
-		g.bookings = append(g.bookings, booking{total: o.SaleTotal()})
+		g.bookings = append(g.bookings, booking{at: math.MaxInt64, total: o.SaleTotal()})
 	}
-	g.sell(g.bookings[0].total, settledAt)
+	g.sell(g.bookings[0].total, g.bookings[0].at)
 	later := g.bookings[1:]
 	for _, e := range o.Entries {
 		if isRefund(o, e) && o.RefundedMinor != 0 {
@@ -95,15 +94,15 @@ func (g *ledger) advance(bookings []booking, until int64) []booking {
 		for k := g.revisionFor(b.total, b.at); g.revision < k; {
 			g.edit()
 		}
-		g.adjust(b.at, b.total)
+		g.adjust(b)
 	}
 	g.editUntil(until)
 	return bookings
 }
 
-// sell books the sale, with the lines as they were when the order was paid in full.
-func (g *ledger) sell(total, settledAt int64) {
-	g.revision = g.revisionFor(total, settledAt)
+// sell books the sale, with the lines as they were at the given time.
+func (g *ledger) sell(total, at int64) {
+	g.revision = g.revisionFor(total, at)
 	s := sales{total: total}
 	if g.soldAt != 0 {
 		s = g.split(total, 0)

@@ -71,7 +71,7 @@ func TestEachStepOfAnOrderHasItsOwnFigures(t *testing.T) {
 	coat, gone := line("coat", "100", ""), line("coat", "100", `,"removed_quantity":1`)
 	tip := line("tip", "15", `,"kind":"tip"`)
 	placed, paid := order("created", "100", coat), `payment.captured "amount":"100"`
-	hat := line("hat", "100", "")
+	hat, deposit := line("hat", "100", ""), `payment.captured "amount":"30"`
 	taxed := order("created", "147", line("coat", "100", `,"added_tax":"20"`), tip) +
 		`,"breakdown":{"tax":"22","shipping":"10"}`
 	const nearlyAllBack = "1 held_tips 1500, 1 shipping 1000, 1 sold:coat 10000, 1 taxes 2200, 1 total_sales 13200, " +
@@ -123,7 +123,20 @@ func TestEachStepOfAnOrderHasItsOwnFigures(t *testing.T) {
 		"a higher price": {[]string{placed, paid, order("updated", "110", line("coat", "110", "")),
 			`payment.captured "amount":"10"`}, sale + ", 3 sold:coat 1000, 3 total_sales 1000"},
 		"all lines are removed": {[]string{placed, `payment.summary "amount":"100"`, order("updated", "0")}, ""},
-		"a deposit is kept": {[]string{placed, `payment.captured "amount":"30"`, `order.cancelled "cancel_reason":"x"`},
+		"a line is added after a deposit": {[]string{placed, deposit, order("updated", "200", coat, hat),
+			`payment.captured "amount":"170"`}, sale + ", 2 sold:hat 10000, 2 total_sales 10000, 2 units:hat 1"},
+		"and is removed again": {[]string{placed, deposit, order("updated", "200", coat, hat), order("updated", "100", coat)},
+			sale + ", 2 sold:hat 10000, 2 total_sales 10000, 2 units:hat 1, " +
+				"3 returned:hat 10000, 3 returns 10000, 3 total_sales -10000"},
+		"an even exchange after a deposit": {[]string{placed, deposit, order("updated", "100", gone, hat)},
+			sale + ", 2 returned:coat 10000, 2 returns 10000, 2 sold:hat 10000, 2 units:hat 1"},
+		"a cheaper one after a deposit": {[]string{placed, deposit, order("updated", "40", line("hat", "40", ""))},
+			sale + ", 2 returned:coat 10000, 2 returns 10000, 2 sold:hat 4000, 2 total_sales -6000, 2 units:hat 1"},
+		"a product is on two lines without ids": {[]string{
+			order("created", "100", `{"product_id":"a","price":"40"},{"product_id":"a","price":"20","quantity":3}`), paid,
+			order("updated", "100", line("a", "20", `,"quantity":3`), `{"id":"b","product_id":"a","price":"40"}`)},
+			"1 sold:a 10000, 1 total_sales 10000, 1 units:a 4"},
+		"a deposit is kept": {[]string{placed, deposit, `order.cancelled "cancel_reason":"x"`},
 			sale + ", 2 sold:coat -7000, 2 total_sales -7000"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -180,6 +193,34 @@ func TestAProvidersEventReplacesTheShopsOfItsOwnTime(t *testing.T) {
 		by("shopify:2", 0, "payment.captured", half), by("shopify:3", 2, "payment.captured", half),
 		by("stripe:2", 0, "payment.captured", half+`,"snapshot":{"imported_at":"2030-01-01T00:00:00Z"}`),
 	}, func(rows factstest.Rows) { expect(t, rows, facts.Orders, "captured_amount", "10000") })
+}
+
+func TestExportsAndLaterReportsOfAnEditedOrder(t *testing.T) {
+	at := func(minute int) int64 { return factstest.Start.Add(time.Duration(minute) * time.Minute).UnixMilli() }
+	by := func(id string, minute int, kind, more string) string {
+		return fmt.Sprintf(`{"id":%q,"type":%q,"time":%d,"order_id":"1","currency":"EUR",%s}`, id, kind, at(minute), more)
+	}
+	exported := func(minute int) string {
+		return fmt.Sprintf(`,"snapshot":{"imported_at":%d,"import_id":"i%d"}`, at(minute), minute)
+	}
+	placed := func(more string) string { return by("shopify:1:created", 0, "order.created", more) }
+	t.Run("the history has the first total", func(t *testing.T) {
+		inAnyOrder(t, []string{placed(`"total":"100"` + exported(10)), placed(`"total":"130"` + exported(30)),
+			placed(fmt.Sprintf(`"total":"100","items":[{"id":"a","price":"100"}],"snapshot":{"taken_at":%d,"imported_at":%d}`,
+				at(20), at(40))),
+		}, func(rows factstest.Rows) {
+			if total := rows["1"].CreatedTotalMinor; total != 10000 {
+				t.Fatalf("the order was placed with %d cents, want 10000", total)
+			}
+		})
+	})
+	t.Run("a later card payment isn't the gift card's", func(t *testing.T) {
+		inAnyOrder(t, []string{placed(`"total":"100"` + exported(10)),
+			by("import:1:97", 0, "payment.summary", `"amount":"97","method":"stripe"`+exported(10)),
+			by("import:1:100", 0, "payment.summary", `"amount":"100","method":"gift_card"`+exported(10)),
+			by("stripe:1", 0, "payment.captured", `"amount":"97"`), by("stripe:2", 20, "payment.captured", `"amount":"30"`),
+		}, func(rows factstest.Rows) { expect(t, rows, facts.Orders, "captured_amount", "13000") })
+	})
 }
 
 // till makes up the life of one order, and keeps its own books. All amounts are cents.

@@ -52,7 +52,7 @@ func (g *ledger) listStates() {
 	}
 	current := g.all
 	for _, r := range g.order.Revisions {
-		add(r.SinceMs, r.SeenAtMs, g.align(r.Items))
+		add(r.SinceMs, max(r.SinceMs, r.SeenAtMs), g.align(r.Items))
 	}
 	add(g.order.CurrentSince(), math.MaxInt64, current)
 	slices.SortStableFunc(all, func(a, b sighting) int { return cmp.Compare(a.at, b.at) })
