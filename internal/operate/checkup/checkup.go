@@ -148,9 +148,9 @@ func checkStored(ctx context.Context, e *env.Env, c *doctor.Config, adm *kadm.Cl
 	defer cancel()
 	checks := c.Upgrade(first, adm)
 	if e.Rules.File != configs.RulesOff {
-		checks = append(checks, checkBook(first, e, "fraud rules", rules.Open))
+		checks = append(checks, checkBook(ctx, e, "fraud rules", rules.Open))
 	}
-	checks = append(checks, checkBook(first, e, "metrics", metricbook.Open))
+	checks = append(checks, checkBook(ctx, e, "metrics", metricbook.Open))
 	for _, g := range topology.StandardGroups() {
 		if g.Runs != topology.WithRules || e.Rules.File != configs.RulesOff {
 			ctx, cancel := context.WithTimeout(ctx, doctorWithin)
@@ -169,6 +169,8 @@ func checkBook(ctx context.Context, e *env.Env, name string, open openBook) doct
 	if err != nil {
 		return upgrade.Book(name, 0, nil, err)
 	}
+	ctx, cancel := context.WithTimeout(ctx, doctorWithin)
+	defer cancel()
 	newest, err := book.Newest(ctx)
 	if err != nil {
 		return upgrade.Book(name, 0, nil, err)
