@@ -2,6 +2,7 @@ package engine
 
 import (
 	"hash/maphash"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -28,7 +29,7 @@ type keyFilter struct {
 
 	complete bool
 	older    chan olderKeys // the rows from before, empty when they have been taken in
-	stop     chan struct{}  // closed: they are not needed any more
+	stop     func()         // ends the reading of those, and waits for it
 	off      bool           // beyond maxFilterKeys: memory is worth more
 	keys     uint64
 }
@@ -54,11 +55,17 @@ const (
 
 // open starts to learn the rows that db holds.
 func (f *keyFilter) open(db *level) {
-	f.older, f.stop = make(chan olderKeys, 1), make(chan struct{})
-	go func() {
-		b, err := readKeys(db, f.stop)
+	var reading sync.WaitGroup
+	stop := make(chan struct{})
+	f.older, f.stop = make(chan olderKeys, 1), sync.OnceFunc(func() {
+		close(stop)
+		reading.Wait()
+	})
+	reading.Go(func() {
+		b, err := readKeys(db, stop)
 		f.older <- olderKeys{b, err}
-	}()
+	})
+	db.stopKeys.Store(new(f.stop))
 }
 
 func newLayer(keys uint64) *blobloom.SyncFilter {
@@ -159,7 +166,7 @@ func (f *keyFilter) close(finish bool) error {
 		return nil
 	}
 	if !finish {
-		close(f.stop)
+		f.stop()
 	}
 	o := <-f.older
 	f.older = nil

@@ -33,3 +33,17 @@ func TestAStoppedRuntimeKeepsNoTableOpen(t *testing.T) {
 		next.levels.close()
 	}
 }
+
+func TestAStopWaitsForTheKeysOfAnAbandonedStore(t *testing.T) {
+	s := testStore(t, t.TempDir(), nil)
+	_ = s.filter.close(true)
+	for i := range 2 * fewKeys { // so many that the reader pauses
+		if err := s.db.Put([]byte{rowPrefix, byte(i), byte(i >> 8)}, nil, nil); err != nil {
+			t.Fatal(err)
+		}
+	}
+	s.filter.open(s.db)
+	if s.rt.levels.close(); len(s.filter.older) == 0 || s.filter.close(false) != nil {
+		t.Error("the database was closed while its keys were being read")
+	}
+}
