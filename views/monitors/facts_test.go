@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -229,6 +230,13 @@ func TestChecksNeverWaitForTheFacts(t *testing.T) {
 	tier.Bubble(t, func(t *testing.T) {
 		s, stored := newFactsShop(t)
 		stored.Sell(t, noon.Add(-time.Minute), "80.00", "")
+		var hangs atomic.Bool
+		stored.Scanning = func(ctx context.Context) error {
+			if hangs.Load() {
+				<-ctx.Done()
+			}
+			return ctx.Err()
+		}
 		w := monitors.NewWatcher(s.Source, 10*time.Second, slog.New(slog.DiscardHandler))
 		go w.Run(t.Context())
 		expect := func(when, limit string, firing bool, want string) {
@@ -255,13 +263,13 @@ func TestChecksNeverWaitForTheFacts(t *testing.T) {
 		time.Sleep(2 * time.Minute)
 		expect("after a pause of the checks", "90", true, "unknown")
 
-		stored.Scanning = func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() }
+		hangs.Store(true)
 		expect("when a scan begins to hang", "90", true, "quiet")
 		time.Sleep(time.Minute)
 		expect("after its deadline", "90", true, "failing: its query takes too long")
 		time.Sleep(30 * time.Second)
 		expect("while the next scan hangs", "90", true, "failing: its query takes too long")
-		stored.Scanning = nil
+		hangs.Store(false)
 		time.Sleep(2 * time.Minute)
 		expect("after the recovery", "90", true, "quiet")
 	})
