@@ -159,6 +159,9 @@ func (u *Understanding) check(ctx context.Context, given Answers, read func(Answ
 		c.State, c.Text = checkDiffers, "the files have "+own.Fit.String()
 		if n := u.Preview.RefusedRows(); n > 0 && !own.Fit.IsMatch {
 			c.Text += ". That is without " + spelling.Count(n, "refused row")
+		} else if skipped := u.Preview.Skipped; len(skipped) > 0 && own.Fit.Orders < given.ShopOrders {
+			most := slices.MaxFunc(skipped, func(a, b Reason) int { return cmp.Compare(a.Count, b.Count) })
+			c.Text += fmt.Sprintf(". That is without %s (%s)", spelling.Count(most.Count, "skipped row"), most.Text)
 		}
 		u.Questions = []Question{figuresQuestion(c, own, others)}
 		return u, err
@@ -340,7 +343,7 @@ func figuresQuestion(c *Check, own trial, others []trial) Question {
 	if trials[0].Fit.IsMatch {
 		trials = slices.DeleteFunc(trials, func(t trial) bool { return !t.Fit.IsMatch })
 		q.Text = "The shop's figures don't prove how to read the files. Which reading has what the customers were charged?"
-		if id := trials[0].droppedID; id != "" {
+		if id := trials[0].droppedID; id != "" && own.Fit.Orders != trials[0].Fit.Orders {
 			q.Text = fmt.Sprintf("The shop's number, %d, fits the rows of the files, but %s groups them into %s. Does the "+
 				"shop count items instead of orders?", trials[0].Fit.Orders, id, spelling.Count(own.Fit.Orders, "order"))
 			q.Options = []Option{{Flag: ordersFlag, Answer: fmt.Sprint(own.Fit.Orders), Samples: []string{},
@@ -349,7 +352,7 @@ func figuresQuestion(c *Check, own trial, others []trial) Question {
 	}
 	const nearest = 3
 	for _, t := range trials[:min(len(trials), nearest)] {
-		if t.Answers == nil {
+		if t.Answers == nil || !t.Fit.IsMatch && t.Fit.IsFarBehind(&own.Fit) {
 			continue
 		}
 		o := joined(t.Answers, t.Fit.String()+t.remark)

@@ -65,6 +65,23 @@ func TestALaterCheckLeavesNoStatusOut(t *testing.T) {
 	}
 }
 
+func TestAShopMayCountPendingOrdersButNotTheirSales(t *testing.T) {
+	const orders = "Order ID,Date,Total,Status,Späteste Versandzeit\n1,2024-03-13,110.50,Delivered,2024-03-15\n" +
+		"2,2024-03-14,220.00,Placed,2024-03-16\n3,2024-03-15,41.00,Pending,2024-03-17\n" +
+		"4,2024-03-15,17.00,Cancelled,2024-03-17\n5,2024-03-15,9.00,Draft,2024-03-17\n"
+	u := understandWith(t, tableFile(t, orders), Answers{Currency: "EUR", ShopFigures: ShopFigures{4, "330.50"}})
+	if len(u.Questions) > 0 || !u.Preview.Check.IsMatch() || fmt.Sprint(u.Sales[0].InFiles) != "33050" {
+		t.Errorf("Sales are %v after %s", u.Sales, outcomeOf(u))
+	}
+	if column := u.source.readings[0].Mappings[0].Columns["dispatched_at"]; column != "" {
+		t.Errorf("the deadline in %s counts as the dispatch", column)
+	}
+	u = understandWith(t, tableFile(t, orders), Answers{Currency: "EUR", ShopFigures: ShopFigures{5, "371.50"}})
+	if q := u.Questions[0]; !strings.Contains(q.Text, "without 1 skipped row") || len(q.Options) != 1 {
+		t.Errorf("got %+v", q)
+	}
+}
+
 func TestTheOutlookCountsOrders(t *testing.T) {
 	const sales = "Order ID,Order Date,Currency,Total,has_cbk\n1,2024-03-13,EUR,10.50,FALSE\n" +
 		"2,2024-03-14,EUR,20.00,TRUE\n3,2024-03-15,EUR,-5.00,FALSE\n"

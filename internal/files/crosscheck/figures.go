@@ -136,24 +136,56 @@ type comparison struct {
 func (s Shop) Fit(groups []OrderGroup) Fit {
 	c := s.count(groups)
 	fit := c.best(groups, true, 0)
+	if !fit.IsMatch && c.Orders == s.orders && c.cost < subsetCost {
+		c.selections = withoutUnpaid(groups)
+		if sold := c.best(groups, false, 0); sold.IsMatch {
+			fit = sold
+		}
+	}
 	if fit.isChance = c.isChance(&fit); fit.isChance {
 		fit.IsMatch = false
 	}
 	return fit
 }
 
+// withoutUnpaid returns a selection for each status that has no paid order. A shop may count such orders, like the
+// pending ones, and still leave them out of its sales. The number of orders then doesn't show which status that is.
+func withoutUnpaid(groups []OrderGroup) (all []selection) {
+	statuses := statusesOf(groups)
+	for _, column := range slices.Sorted(maps.Keys(statuses)) {
+		for _, value := range statuses[column] {
+			isPaid := func(g OrderGroup) bool { return g.IsPaid && g.Statuses[column] == value }
+			if len(statuses[column]) > maxSubsetOf || slices.ContainsFunc(groups, isPaid) {
+				continue
+			}
+			all = append(all, selection{cost: subsetCost, column: column, without: []string{value},
+				words: "without cancelled or failed orders, or the " + column + " " + value,
+				takes: func(g *OrderGroup) bool { return !g.IsCancelled && !g.IsFailed && g.Statuses[column] != value }})
+		}
+	}
+	return all
+}
+
+// statusesOf returns the sorted values of each column of statuses.
+func statusesOf(groups []OrderGroup) map[string][]string {
+	statuses := map[string][]string{}
+	for _, g := range groups {
+		for column, value := range g.Statuses {
+			if at, isKnown := slices.BinarySearch(statuses[column], value); !isKnown {
+				statuses[column] = slices.Insert(statuses[column], at, value)
+			}
+		}
+	}
+	return statuses
+}
+
 // count chooses the currency, and the way to count orders that comes closest without counting none.
 func (s Shop) count(groups []OrderGroup) *comparison {
 	c := &comparison{Fit: Fit{shop: s, Orders: -1}, selections: slices.Clone(usualSelections), near: map[int64]int{}}
-	inCurrency, statuses := map[string]int64{}, map[string][]string{}
+	inCurrency, statuses := map[string]int64{}, statusesOf(groups)
 	for _, g := range groups {
 		if g.Currency != "" && (s.currencies == nil || slices.Contains(s.currencies, g.Currency)) {
 			inCurrency[g.Currency] += g.Orders + g.Others
-		}
-		for column, value := range g.Statuses {
-			if !slices.Contains(statuses[column], value) {
-				statuses[column] = append(statuses[column], value)
-			}
 		}
 	}
 	c.Currency = cmp.Or(s.currencies...)
@@ -186,7 +218,7 @@ func (s Shop) count(groups []OrderGroup) *comparison {
 		try(sel)
 	}
 	for _, column := range slices.Sorted(maps.Keys(statuses)) {
-		values := slices.Sorted(slices.Values(statuses[column]))
+		values := statuses[column]
 		for set := 1; len(values) <= maxSubsetOf && set < 1<<len(values)-1; set++ {
 			sel := selection{cost: subsetCost, column: column, without: subset(values, set)}
 			sel.words = "without the " + column + " " + strings.Join(sel.without, " or ")
@@ -358,6 +390,9 @@ func (f *Fit) IsAlike(other *Fit) bool {
 
 // Compare orders fits: the usual matches first, and then the nearest.
 func (f *Fit) Compare(other *Fit) int { return cmp.Compare(f.distance, other.distance) }
+
+// IsFarBehind reports whether a fit that doesn't match is over four times as far from the shop's figures as another.
+func (f *Fit) IsFarBehind(other *Fit) bool { return f.distance > 4*other.distance }
 
 // IsClose reports whether an estimate is so near that the exact figures may match.
 func (f *Fit) IsClose() bool {

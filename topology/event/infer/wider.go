@@ -29,7 +29,7 @@ promised: prometida prometido promesa promessa promise promis compromiso comprom
 deadline: limite maxima maximo massima plazo prazo vencimiento vencimento scadenza entro echeance delai frist
   spatestens spatester spatestes fallig falligkeit falligkeits uiterste uiterlijk vervaldatum batas tenggat jatuh_tempo
   sebelum han_chot thoi_han han_giao son_teslim son_kargo son_ödeme vade termin najpóźniej срок крайний крайняя أقصى
-  الاستحقاق 最晚 最迟 最遲 截止 期限 納期 기한 마감 ภายใน sla cutoff
+  الاستحقاق 最晚 最迟 最遲 截止 期限 納期 기한 마감 ภายใน sla cutoff spateste spatesten spaeteste fruheste frueheste
 delivery: levering lever bezorg bezorging 送达 送達 配達 お届け
 shipping: despacho flete fletes portes frais_de_port frais_port fracht verzend verzending ongkir phi_van_chuyen
   phi_ship 邮费 郵費 運費 配送料 배송료 ค่าส่ง

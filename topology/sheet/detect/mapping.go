@@ -287,7 +287,7 @@ func (t *table) explainPayments(m join.Mapping, tables []*table) {
 		}
 	}
 	if !isPaid {
-		t.assume("no column says that an order was paid, so its value counts as ordered (gmv), but not as revenue")
+		t.assume("no column says that an order was paid, so its value counts as ordered, but not in Sales")
 	}
 }
 
