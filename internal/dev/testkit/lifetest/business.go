@@ -34,6 +34,9 @@ type setUp struct {
 	kept     int // how often that was compared
 
 	isCorrecting bool // a step needs longer than the margin
+	// While one Stripe account is connected, weir lacks the payments of the others. Without any, the stores report those.
+	isFillingGaps bool
+	wasConnected  []*business.Source
 }
 
 // PlayBusiness takes the steps of a generated business, and then compares weir with its books. If released names a
@@ -180,8 +183,14 @@ func (s *setUp) takeStep(step business.Step) {
 	}
 	switch p := s.standIns[step.Source]; step.Action {
 	case business.Connect:
+		s.wasConnected = append(s.wasConnected, step.Source)
+		s.isFillingGaps = s.isFillingGaps && step.Source.Provider != business.Stripe
 		s.enterKey(p, step.Source.HasWebhooks && s.weir.binary == "")
 	case business.Disconnect:
+		s.isFillingGaps = s.isFillingGaps || step.Source.Provider == business.Stripe &&
+			slices.ContainsFunc(s.Sources, func(other *business.Source) bool {
+				return other.Provider == business.Stripe && !slices.Contains(s.wasConnected, other)
+			})
 		_, err := s.weir.request(http.MethodDelete, connectionsPath+"/"+s.connection(p).ID, nil, nil)
 		must(s.T, err)
 	case business.Grant:

@@ -18,7 +18,7 @@ type past struct {
 func (s *setUp) checkPast() {
 	// A payment can wait most of an hour for its order.
 	now := &past{time.Now().Add(-time.Hour).In(s.Zone).Format(time.DateOnly), s.figures()}
-	if s.past != nil {
+	if s.past != nil && !s.isFillingGaps {
 		if problems := differences(s.past.closed(now.figures), s.past.closed(s.past.figures)); len(problems) > 0 {
 			s.Errorf("days before %s have changed:\n%s", s.past.until, strings.Join(problems, "\n"))
 		}
