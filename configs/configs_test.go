@@ -226,7 +226,8 @@ func TestBrokersOnOneLine(t *testing.T) {
 
 func TestServiceLinksOfKubernetesAreNoSettings(t *testing.T) {
 	load(t, Sourced{Environ: []string{"WEIR_SERVICE_HOST=10.0.0.1", "WEIR_SERVICE_PORT_HTTP=80", "WEIR_PORT=tcp://10.0.0.1:80",
-		"WEIR_PORT_80_TCP_ADDR=10.0.0.1", "WEIR_SERVE_PORT_80_TCP=tcp://10.0.0.1:80", "WEIR_TEST_BROKERS=a:1"}})
+		"WEIR_PORT_80_TCP_ADDR=10.0.0.1", "WEIR_SERVE_PORT_80_TCP=tcp://10.0.0.1:80", "WEIR_TEST_BROKERS=a:1",
+		"WEIR_URL=http://weir", "WEIR_TOKEN=t"}})
 }
 
 func TestWhatConfigPrintsHasTheSameEffect(t *testing.T) {

@@ -209,6 +209,7 @@ func (l *Loaded) environment(environ []string) error {
 		switch {
 		case ok:
 			errs = append(errs, l.give(k, value, Origin{Environment, name}))
+		case name == envPrefix+"URL" || name == envPrefix+"TOKEN": // they are for weir's clients, as in docs/checkout.md
 		case !serviceLink.MatchString(name):
 			errs = append(errs, fmt.Errorf("unknown environment variable %s%s", name, suggestion(name, names)))
 		}
