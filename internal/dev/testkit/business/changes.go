@@ -21,7 +21,7 @@ func (b *Business) edit(o *order) {
 	switch {
 	case !isEdited && !isExchanged, !o.isAt(Shopify) && !c.isEarly, first.heldAs != "", o.uncaptured > 0:
 		return
-	case isEdited && o.isSplit, c.isEarly && o.prepaid.amount > 0: // editing a partly paid order corrects its sale
+	case isEdited && o.isSplit, c.isEarly && o.prepaid.amount > 0: // the books sell a line with its money
 		return
 	case !isEdited:
 		c.removed = map[int]int64{0: 1}

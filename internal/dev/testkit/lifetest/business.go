@@ -62,6 +62,11 @@ func PlayBusiness(t *testing.T, seed uint64, released string, command Command) {
 		s.fill(t, released, data)
 		stopFinalizers()
 		steps = []business.Step{{At: steps[0].At.Add(time.Hour), Action: business.Restart}}
+		// Stripe keeps the days of captures for only 30 days, so weir mustn't be off for as long.
+		if off := b.End.Sub(steps[0].At); off > 29*24*time.Hour {
+			steps = append(steps, business.Step{At: steps[0].At.Add(off / 2).Truncate(time.Minute), Action: business.Wait})
+			s.isCorrecting = true // the upgrade corrects past days
+		}
 	}
 	tier.Bubble(t, func(t *testing.T) {
 		time.Sleep(time.Until(steps[0].At.Add(-10 * time.Second)))
