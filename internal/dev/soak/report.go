@@ -20,7 +20,7 @@ type soakLimits struct {
 
 const mega = 1 << 20
 
-// soakLimit holds the limits that docs/performance.md states for ten orders per second.
+// soakLimit holds the limits for ten orders per second.
 var soakLimit = map[string]soakLimits{
 	soakLive:  {cpu: 0.05, memory: 150 * mega, written: 8 * mega},
 	soakIdle:  {cpu: 0.01, memory: 80 * mega},
