@@ -12,6 +12,7 @@ import (
 	"unicode/utf8"
 
 	"weir/internal/figures/declines"
+	"weir/internal/support/zones"
 	"weir/topology/metric"
 	"weir/topology/spelling"
 	"weir/views/normal"
@@ -115,9 +116,9 @@ func period(since, ended, at time.Time, zone *time.Location) string {
 		layout = "Jan 2 15:04"
 	}
 	if ended.IsZero() {
-		return "since " + from.Format(layout+" MST")
+		return "since " + zones.Format(from, layout)
 	}
-	return "from " + from.Format(layout) + " to " + to.Format(layout+" MST")
+	return "from " + from.Format(layout) + " to " + zones.Format(to, layout)
 }
 
 func count(n int64) string { return spelling.Number(int(n)) }

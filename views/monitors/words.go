@@ -12,6 +12,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"weir/internal/figures/facts/figures"
+	"weir/internal/support/zones"
 	"weir/topology/metric"
 	"weir/topology/window"
 	"weir/views/query"
@@ -30,7 +31,7 @@ func (t *test) measured(r result, v float64) string {
 // period's end because the sentence is stored and mailed, and so is read when those aren't the past minutes any more.
 func (t *test) figureOf(r result) string {
 	value, span := t.measured(r, r.Value), window.FormatSpan(r.Until.Sub(r.Since))
-	until := r.Until.In(t.Catalogue.CurrentShop().Location()).Format("2006-01-02 15:04 MST")
+	until := zones.Format(r.Until.In(t.Catalogue.CurrentShop().Location()), "2006-01-02 15:04")
 	if r.Until.Sub(r.Since) == t.m.Period() {
 		span = t.m.For // as the user wrote it
 	}

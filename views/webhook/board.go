@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"weir/internal/figures/digest"
+	"weir/internal/support/zones"
 )
 
 // eventBoards in a receiver's events lets analysts mail boards to it.
@@ -26,7 +27,8 @@ func boardNotice(e *cloudEvent[digest.Board], o origin) notice {
 		"compare": {b.Compare}}
 	n := notice{Title: b.Title + ": " + b.When, LinkText: "Open the board",
 		Link: pageAt(o.publicURL, "/overview/"+url.PathEscape(b.ID)+"?"+period.Encode()),
-		Foot: "Times are in " + zoneText(b.TimeZone) + ". To change or stop this email, open the board and choose Share."}
+		Foot: "Times are in " + zones.Name(b.TimeZone) +
+			". To change or stop this email, open the board and choose Share."}
 	for _, s := range b.Sections {
 		n.add(part{Heading: s.Title})
 		for line := range strings.Lines(s.Text) {

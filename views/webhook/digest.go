@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"weir/internal/figures/digest"
+	"weir/internal/support/zones"
 	"weir/topology/spelling"
 )
 
@@ -53,7 +54,7 @@ func (r Receiver) wantsDigest(eventType string, written time.Time) bool {
 func digestNotice(e *cloudEvent[digest.Digest], o origin) notice {
 	d := e.Data
 	n := notice{Title: d.From.Format("Monday, 2 January 2006"), LinkText: "Open the sales report",
-		Foot: e.Subject + " digest; times in " + zoneText(d.TimeZone)}
+		Foot: e.Subject + " digest; times in " + zones.Name(d.TimeZone)}
 	if e.Subject == digest.Weekly {
 		n.Title = d.From.Format("Week of 2 January 2006")
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/bojanz/currency"
 
+	"weir/internal/support/zones"
 	"weir/topology/alert"
 	"weir/topology/spelling"
 	"weir/topology/table"
@@ -60,17 +61,12 @@ func (p *poster) origin() origin {
 	return o
 }
 
-// zoneText names a time zone as the dashboard does. The Etc/GMT zones have the opposite sign in their names.
-func zoneText(name string) string {
-	return strings.NewReplacer("_", " ", "Etc/GMT+", "UTC−", "Etc/GMT-", "UTC+").Replace(name)
-}
-
 // timeText formats a time in the shop's zone, or returns "" if it is zero.
 func (o origin) timeText(t time.Time) string {
 	if t.IsZero() {
 		return ""
 	}
-	return t.In(cmp.Or(o.Zone, time.UTC)).Format("Mon 2 Jan, 15:04 MST")
+	return zones.Format(t.In(cmp.Or(o.Zone, time.UTC)), "Mon 2 Jan, 15:04")
 }
 
 // plainAmount matches money as the API writes it, such as 1234.50 EUR.

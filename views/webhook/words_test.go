@@ -25,16 +25,6 @@ func TestMoneyIsWrittenAsPeopleWriteIt(t *testing.T) {
 	}
 }
 
-func TestZonesAreNamedAsOnTheDashboard(t *testing.T) {
-	for name, want := range map[string]string{
-		"Etc/GMT+6": "UTC−6", "Etc/GMT-5": "UTC+5", "America/New_York": "America/New York",
-	} {
-		if got := zoneText(name); got != want {
-			t.Errorf("%s: got %q, want %q", name, got, want)
-		}
-	}
-}
-
 type orderRows map[string]*table.Order
 
 func (o orderRows) Get(id string) (*table.Order, int32, error) { return o[id], 0, nil }
