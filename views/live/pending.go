@@ -1,6 +1,8 @@
 package live
 
 import (
+	"maps"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -12,6 +14,9 @@ import (
 // pendingBound is how many distinct (table row group) keys may wait between two turns of the hub. Beyond it single changes are
 // forgotten and every feed looks at everything once: dearer, never wrong.
 const pendingBound = 65_536
+
+// rereadsPerSecond limits how often watched orders are read although their rows haven't changed.
+const rereadsPerSecond = 100
 
 // Changed is what happened since the hub looked last.
 type Changed struct {
@@ -45,6 +50,7 @@ type pending struct {
 	mu      sync.Mutex
 	changed Changed
 	watched map[string]int // orders that feeds watch, and how many do
+	unread  []string       // the watched orders that rereadOrders has yet to visit in this round
 	wake    chan struct{}  // holds one token while changed is not empty
 	// watching is len(watched) > 0: the busy table of orders passes by without a lock while nobody watches.
 	watching atomic.Bool
@@ -112,8 +118,33 @@ func (p *pending) Resync() {
 func (p *pending) secondPassed() {
 	p.mu.Lock()
 	p.changed.Second = true
+	p.rereadOrders()
 	p.mu.Unlock()
 	p.signal()
+}
+
+// rereadOrders marks the next watched orders as changed. An order's reasons and case also depend on alerts, lists and
+// rules, which can change without its row. Taking turns keeps the cost the same in an attack. The caller holds p.mu.
+func (p *pending) rereadOrders() {
+	if len(p.unread) == 0 {
+		p.unread = slices.Collect(maps.Keys(p.watched))
+	}
+	for reads := 0; reads < rereadsPerSecond && len(p.unread) > 0; p.unread = p.unread[1:] {
+		p.markOrder(p.unread[0])
+		reads += p.watched[p.unread[0]]
+	}
+}
+
+// markOrder notes a change of an order if it is watched, and reports whether it is. The caller holds p.mu.
+func (p *pending) markOrder(id string) bool {
+	if p.watched[id] == 0 {
+		return false
+	}
+	if p.changed.Orders == nil {
+		p.changed.Orders = map[string]struct{}{}
+	}
+	p.changed.Orders[strings.Clone(id)] = struct{}{}
+	return true
 }
 
 func (p *pending) watch(ids []string) {
@@ -148,13 +179,7 @@ func (o *orderChanges) RowChanged(id string) {
 		return
 	}
 	p.mu.Lock()
-	_, watched := p.watched[id]
-	if watched {
-		if p.changed.Orders == nil {
-			p.changed.Orders = map[string]struct{}{}
-		}
-		p.changed.Orders[strings.Clone(id)] = struct{}{}
-	}
+	watched := p.markOrder(id)
 	p.mu.Unlock()
 	if watched {
 		p.signal()

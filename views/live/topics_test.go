@@ -110,6 +110,9 @@ func TestOrdersAreFollowedById(t *testing.T) {
 	holds("one", map[string]string{"o-1": `{"status":"paid"}`})
 	o.change(w, "o-2", "")
 	holds("some", map[string]string{"o-1": `{"status":"paid"}`})
+	// An alert or a case can change an order's answer without its row.
+	o.set(o.orders, "o-1", `{"status":"paid","case_id":"k-1"}`)
+	holds("one", map[string]string{"o-1": `{"status":"paid","case_id":"k-1"}`})
 	// A partition that is away leaves the rows as they were; they are read again once it is back.
 	o.fail(&query.NotReadyError{Table: "weir-orders-table", Why: "partition 3 is not recovered"})
 	o.change(w, "o-1", `{"status":"delivered"}`)

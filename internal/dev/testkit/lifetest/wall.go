@@ -188,6 +188,12 @@ func PlayAtRandom(t *testing.T, seed uint64, rounds int, command Command) {
 			l.checkWall()
 			l.awaitNone(d.topicDifference)
 		}
+		// The second entry gives a followed order another reason, but no other status.
+		for _, entry := range []string{"order o-0", "customer shopper-0"} {
+			l.list(entry)
+			time.Sleep(committedWithin)
+			l.awaitNone(d.topicDifference)
+		}
 	})
 }
 
