@@ -19,8 +19,8 @@ func steps(words string) (events []string) {
 			events = append(events, fmt.Sprintf(`order.%s "total":%q`, kind, amount))
 		case "cancelled", "reopened", "deleted":
 			events = append(events, "order."+kind)
-		case "dispatched":
-			events = append(events, "shipment.dispatched")
+		case "dispatched", "delivered", "returned":
+			events = append(events, "shipment."+kind)
 		case "captured", "refunded", "summary":
 			events = append(events, fmt.Sprintf(`payment.%s "payment_id":"p%d","amount":%q`, kind, i, amount))
 		default:
@@ -89,6 +89,11 @@ func TestFailedTriesAndOutstandingOrders(t *testing.T) {
 		"captured:10 refunded:1":  "false true",
 		"captured:10 refunded:10": "false false",
 		"captured:10 disputed":    "false false",
+
+		"dispatched returned":             "true false",
+		"dispatched returned dispatched":  "false false",
+		"dispatched delivered returned":   "false false",
+		"captured:10 dispatched returned": "false false",
 	} {
 		t.Run(words, func(t *testing.T) {
 			expect(t, story(t, steps("created:10 "+words)...), facts.Orders, "failed_try outstanding", want)
@@ -96,6 +101,7 @@ func TestFailedTriesAndOutstandingOrders(t *testing.T) {
 	}
 	onDelivery := story(t, `order.created "total":"10","terms":{"payment":"on_delivery"}`, "payment.failed")
 	expect(t, onDelivery, facts.Orders, "failed_try", "false")
+	expect(t, story(t, steps("created:10 returned")...), facts.Orders, "failed_try", "true")
 	download := story(t, `order.created "total":"10","terms":{"shipping":"none"}`, `payment.captured "amount":"10"`)
 	expect(t, download, facts.Orders, "outstanding", "false")
 	halfShipped := story(t, `order.created "total":"10"`, `shipment.created "shipment_id":"a"`,

@@ -134,7 +134,7 @@ func states() []definition {
 		flag(Deleted, "Deleted in the shop", func(r *row) bool { return r.Order.Created && !r.isPlaced }).unlessCustom(),
 		flag("paid", "Paid in full", func(r *row) bool { return r.isPlaced && r.Order.PaidAtMs != 0 }),
 		flag("sold", "Paid at least in part, or free", func(r *row) bool { return r.soldAt != 0 }),
-		flag(FailedTry, "Cancelled, declined or blocked, and never paid", (*row).isFailedTry),
+		flag(FailedTry, "Cancelled, declined, blocked or returned to sender, and never paid", (*row).isFailedTry),
 		flag("cancelled", "Cancelled", func(r *row) bool { return r.Order.CancelledAtMs != 0 }),
 		flag("dispatched", "A parcel was dispatched", func(r *row) bool { return r.Order.DispatchedAtMs != 0 }),
 		flag("delivered", "Everything was delivered", func(r *row) bool { return r.deliveredAt != 0 }),

@@ -2,6 +2,7 @@ package facts
 
 import (
 	"cmp"
+	"slices"
 
 	"weir/topology/event"
 	"weir/topology/outcome"
@@ -39,7 +40,7 @@ func (r *row) isFailedTry() bool {
 	switch {
 	case !r.isPlaced || r.soldAt != 0:
 		return false
-	case o.CancelledAtMs != 0:
+	case o.CancelledAtMs != 0 || o.DeliveredAtMs == 0 && isReturnedToSender(o):
 		return true
 	case o.DispatchedAtMs != 0 || o.DeliveredAtMs != 0:
 		return false
@@ -55,4 +56,15 @@ func (r *row) isFailedTry() bool {
 		}
 	}
 	return failed && isPrepaid || outcome.StatusOf(o) == outcome.Blocked
+}
+
+// isReturnedToSender reports whether the latest parcel event of an undelivered order is a return, as when the customer
+// refuses to pay at the door.
+func isReturnedToSender(o *table.Order) bool {
+	for _, e := range slices.Backward(o.Entries) {
+		if t := event.Type(e.Type); t.IsShipment() && !e.Undone {
+			return t == event.ShipmentReturned
+		}
+	}
+	return false
 }
