@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
+	"math"
 	"os"
 	"slices"
 	"sync"
@@ -109,8 +110,9 @@ func NewLake(cfg LakeConfig) (*Lake, error) {
 	if cfg.Every < time.Second {
 		return nil, fmt.Errorf("invalid interval %v (the minimum is 1s)", cfg.Every)
 	}
-	return &Lake{Health: sink.NewHealth(cfg.Registry, "writing the first files"), cfg: cfg,
-		log: cfg.Logger.With("part", "sink")}, nil
+	health := sink.NewHealth(cfg.Registry, "writing the first files")
+	health.Lag.Set(math.NaN()) // a lake doesn't watch Kafka between updates, and 0 would mean that everything is stored
+	return &Lake{Health: health, cfg: cfg, log: cfg.Logger.With("part", "sink")}, nil
 }
 
 // Run writes files until ctx is cancelled. If Kafka or the store fails, it retries with backoff.

@@ -2,6 +2,8 @@ package files
 
 import (
 	"fmt"
+	"log/slog"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -10,6 +12,7 @@ import (
 	"time"
 
 	"github.com/parquet-go/parquet-go"
+	dto "github.com/prometheus/client_model/go"
 
 	"weir/views/sink"
 )
@@ -129,5 +132,16 @@ func TestLateChangesInS3(t *testing.T) {
 	defer into.Close()
 	if _, err := store.Get(progressFile, into); err == nil || !strings.Contains(err.Error(), "s3:ListBucket") {
 		t.Errorf("the error doesn't name the missing permission: %v", err)
+	}
+}
+
+func TestALakeDoesNotReportThatItIsCaughtUp(t *testing.T) {
+	lake, err := NewLake(LakeConfig{Partition: "hour", Every: time.Hour, Logger: slog.Default()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var lag dto.Metric
+	if err := lake.Lag.Write(&lag); err != nil || !math.IsNaN(lag.GetGauge().GetValue()) {
+		t.Errorf("the lag is %v (%v), want unknown", &lag, err)
 	}
 }
