@@ -36,7 +36,20 @@ func (c CaseTopics) Open(topic string, filter map[string][]string) (Feed, error)
 	if err != nil {
 		return nil, asProblem(err)
 	}
+	// Only the first calls wait for the cases. In a refresh, that wait would keep other subscriptions from their turns.
+	if _, err := caseState(c.Source); errors.As(err, new(*Problem)) {
+		return nil, err
+	}
 	return &caseFeed{source: c.Source, filter: f}, nil
+}
+
+// caseState returns the state of the cases, or a Problem if they aren't ready.
+func caseState(source CaseSource) (queue.State, error) {
+	state, err := source.CaseState()
+	if errors.As(err, new(*query.NotReadyError)) {
+		err = &Problem{Title: "Not ready", Status: 503, Detail: err.Error()}
+	}
+	return state, err
 }
 
 // caseFeed keeps the first page of one filter current.
@@ -54,10 +67,8 @@ func (f *caseFeed) Info() json.RawMessage { return json.RawMessage(`{}`) }
 func (f *caseFeed) Touch(c Changed) bool { return c.Alerts || c.All || c.Second }
 
 func (f *caseFeed) Refresh() ([]Op, error) {
-	state, err := f.source.CaseState()
-	if errors.As(err, new(*query.NotReadyError)) {
-		return nil, &Problem{Title: "Not ready", Status: 503, Detail: err.Error()}
-	} else if err != nil {
+	state, err := caseState(f.source)
+	if err != nil {
 		return nil, err
 	}
 	if f.fresh = state.Progress; f.rows != nil && state.Version == f.version {

@@ -67,8 +67,8 @@ type Service struct {
 
 	joined              chan struct{} // closed when there first are cases
 	probedAt            atomic.Int64  // the time of the first call of IsReady, in Unix milliseconds
-	firstUse            sync.Once
-	isUsed              atomic.Bool // somebody has read cases
+	caughtUp            chan struct{} // closed once the first reader has waited for an update
+	isUsed              atomic.Bool   // somebody has read cases
 	isJoining, isReady  atomic.Bool
 	purgeWanted, purged atomic.Pointer[purge]
 
@@ -100,7 +100,7 @@ func New(cfg Config) *Service {
 	}
 	cfg.Logger = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
 	s := &Service{cfg: cfg, wanted: make(chan struct{}), tried: make(chan struct{}), syncs: make(chan chan struct{}),
-		joined: make(chan struct{})}
+		joined: make(chan struct{}), caughtUp: make(chan struct{})}
 	s.start = sync.OnceFunc(func() { close(s.wanted) })
 	s.noteJoined = sync.OnceFunc(func() { close(s.joined) })
 	s.release = sync.OnceFunc(func() { close(s.tried) })
@@ -127,13 +127,7 @@ func (s *Service) read(ctx context.Context, fn func(*index)) (State, error) {
 // peek calls fn with the index locked. The first calls wait briefly for it to be built.
 func (s *Service) peek(ctx context.Context, fn func(*index)) (State, error) {
 	s.start()
-	s.firstUse.Do(func() {
-		if s.isUsed.Store(true); s.IsBuilt() { // so far, the cases were updated at leisure
-			soon, cancel := context.WithTimeout(ctx, firstWait)
-			defer cancel()
-			s.awaitUpdate(soon)
-		}
-	})
+	s.catchUp(ctx)
 	select {
 	case <-s.tried:
 	case <-ctx.Done():
@@ -146,6 +140,20 @@ func (s *Service) peek(ctx context.Context, fn func(*index)) (State, error) {
 	}
 	fn(s.index)
 	return s.state, s.index.archive.err()
+}
+
+// catchUp makes the first readers wait briefly for an update, because until then the cases were updated at leisure.
+func (s *Service) catchUp(ctx context.Context) {
+	if s.isUsed.Swap(true) {
+		<-s.caughtUp
+		return
+	}
+	defer close(s.caughtUp)
+	if s.IsBuilt() {
+		soon, cancel := context.WithTimeout(ctx, firstWait)
+		defer cancel()
+		s.awaitUpdate(soon)
+	}
 }
 
 // IsReady starts the service, and reports whether a server should take requests as far as cases are concerned. That is
