@@ -74,7 +74,7 @@ function Facts({ o }) {
   if (!c) return html`<section class="panel facts-panel">
       <p class="muted">weir has received payments or shipments for this order, but not the order itself. They’ll be counted when it arrives.</p></section>`
   return html`<section class="panel facts-panel"><dl class="facts">
-    <div><dt>Total</dt><dd>${c.total.unknown ? 'Unknown' : f.exact(c.total)} <small>${c.total.unknown ? 'not in its events' : plural(items, 'item')}</small></dd></div>
+    <div><dt>Total</dt><dd>${c.total.unknown ? 'Unknown' : f.exact(c.total)} <small>${c.total.unknown ? 'not in its events' : items > 0 && plural(items, 'item')}</small></dd></div>
     <div><dt>Customer</dt>
         <dd>${c.customer_id ? html`<${EntityLink} of=${'customer:' + c.customer_id} />` : 'Guest'}</dd></div>
     <div><dt>Created</dt><dd>${f.moment(Date.parse(c.created_at))} <small>${f.zoneWord()}</small></dd></div>
@@ -90,7 +90,7 @@ function Facts({ o }) {
 function told(e, o) {
   const card = e.card && [(!e.card.last4 && e.source) || 'card', e.card.last4 ? '…' + e.card.last4 : e.card.fingerprint && short(e.card.fingerprint, 8)].filter(Boolean).join(' ')
   const amount = e.stated ?? e.amount
-  return [amount && !amount.unknown && e.type !== 'shipment.created' && f.exact(amount), e.type === 'order.created' && o.facts && plural(o.facts.items.length, 'line'), e.type === 'order.created' && o.facts?.channel,
+  return [amount && !amount.unknown && e.type !== 'shipment.created' && f.exact(amount), e.type === 'order.created' && o.facts?.items.length > 0 && plural(o.facts.items.length, 'line'), e.type === 'order.created' && o.facts?.channel,
     card || (e.source && nameOf(e.type.startsWith('payment') ? 'method' : 'carrier', e.source)),
     e.reason && nameOf('reason', e.reason), e.type.startsWith('shipment') && e.reference, units(e.items),
     e.country && nameOf('country', e.country), e.expected_at && 'expected ' + f.moment(Date.parse(e.expected_at)),

@@ -33,6 +33,7 @@ export function Kinds({ current }: { current: Kind }) {
   const counts: Record<string, number | undefined> = {
     incidents: openIncidents.value.data?.incidents.length,
     cases: openCases.value?.total,
+    stuck: stuck.value.data?.findings.length,
     suggestions: suggestions.value.filter(s => !isHidden(s)).length,
   }
   return (
