@@ -29,6 +29,10 @@ const (
 	CopyShare         = 0.33
 	RemoteCopyShare   = 0.11
 	ArchivedCopyShare = 0.026
+	// CasesMicros is what a new view server then takes for each order in the table, to join the alerts into cases. With
+	// remote tables it takes RemoteCasesMicros, which includes the instances that answer it.
+	CasesMicros       = 270
+	RemoteCasesMicros = 1300
 	// ScannedOrders is the largest store of facts on which queries were measured.
 	ScannedOrders = 5_000_000
 	// InstanceCores is the CPU that each instance takes for its transactions, whatever its share of a live stream.

@@ -56,10 +56,12 @@ type Plan struct {
 
 	// FactsGB is the part of a view server's disk that the store of facts takes.
 	FactsGB float64 `json:"facts_gb_each"`
-	// FillMinutes is the CPU time that a view server with an empty disk takes before it is ready, without a peer.
+	// FillMinutes is the CPU time that a view server with an empty disk takes for its tables and facts, without a peer.
 	FillMinutes float64 `json:"fill_minutes"`
 	// CopyMinutes is the same if it copies from a running one, whose CPU time is included. It is 0 with ClickHouse.
 	CopyMinutes float64 `json:"copy_minutes,omitzero"`
+	// CasesMinutes is the CPU time for joining the cases, which comes on top of either before the server is ready.
+	CasesMinutes float64 `json:"cases_minutes"`
 	// ClickHouseFrom is the number of orders per day from which the facts belong in ClickHouse, if view servers copy
 	// from each other. CopyFrom is the number from which they should do that, or else use ClickHouse.
 	ClickHouseFrom float64 `json:"clickhouse_from_orders_per_day"`
@@ -130,10 +132,11 @@ func (p *Plan) addServers(l Load, orders, archived float64) {
 	cases := l.OrdersPerDay * caseShare * caseDays
 	p.Serve = Instances{servers, roundCores(p.coresFor(ServeMicros)), ServerMB + cases*CaseBytes/1e6,
 		orders * StoredBytes / 1e9 * uncompacted}
-	share := CopyShare
+	share, casesMicros := CopyShare, float64(CasesMicros)
 	if l.RemoteTables {
-		p.Serve.DiskGB, share = orders*AlertBytes/1e9*uncompacted, RemoteCopyShare
+		p.Serve.DiskGB, share, casesMicros = orders*AlertBytes/1e9*uncompacted, RemoteCopyShare, RemoteCasesMicros
 	}
+	p.CasesMinutes = orders * casesMicros / 1e6 / 60 // ClickHouse doesn't save this time, so the advice leaves it out
 	embedded, copied := minutesFor(orders+archived), minutesFor(orders*share+archived*ArchivedCopyShare)
 	volumeAt := func(limit, minutes float64) float64 { return 1000 * math.Ceil(l.OrdersPerDay*limit/minutes/1000) }
 	p.CopyFrom, p.StoredOrders = volumeAt(startMinutes, embedded), orders+archived

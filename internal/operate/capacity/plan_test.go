@@ -105,6 +105,17 @@ func TestClickHouseIsAdvisedOnceACopyOrTheFirstFillTakesTooLong(t *testing.T) {
 	}
 }
 
+func TestANewServerJoinsTheCasesOfOrdersThatHaveNotExpired(t *testing.T) {
+	l := shop(10_000)
+	l.Orders, l.Facts = 100*24*time.Hour, 1000*24*time.Hour
+	for isRemote, want := range map[bool]float64{false: 270, true: 1300} {
+		l.RemoteTables = isRemote
+		if p, err := For(l); err != nil || math.Round(60*p.CasesMinutes) != want {
+			t.Errorf("remote tables %t: got %.1f min and %v, want %.0f s", isRemote, p.CasesMinutes, err, want)
+		}
+	}
+}
+
 func TestClickHouseMovesTheFactsToSinksThatShareThem(t *testing.T) {
 	l := shop(50e6)
 	l.RemoteTables = true
@@ -141,6 +152,7 @@ func TestConstantsMatchTheManual(t *testing.T) {
 		"expires | 490 |": KeyBytes == 490, "in Kafka | 180 |": ArchiveBytes == 180,
 		"compressed | 120 |": SourceBytes == 120, "live stream | 550 |": OwnBytes == 550,
 		"W takes 1.0 GB of memory": InstanceMB == 1000, "allows 700 MB": ServerMB == 700,
+		"cases | 270 µs": CasesMicros == 270, "| 1,300 µs |": RemoteCasesMicros == 1300,
 	} {
 		if !constant || !strings.Contains(string(page), figure) {
 			t.Errorf("%q isn't both in docs/performance.md and in constants.go", figure)
