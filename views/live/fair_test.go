@@ -63,6 +63,12 @@ func TestOneClientGetsOnlyItsShareOfMemory(t *testing.T) {
 }
 
 func TestStuckConnectionsMakeWayForOneThatReads(t *testing.T) {
+	// At once, the last subscriptions wait for memory. In turn, they are refused, and never ask again.
+	t.Run("they subscribe at once", func(t *testing.T) { checkStuckConnections(t, 0) })
+	t.Run("they subscribe in turn", func(t *testing.T) { checkStuckConnections(t, 100*time.Millisecond) })
+}
+
+func checkStuckConnections(t *testing.T, pause time.Duration) {
 	withBudget(t, 8<<20)
 	inSite(t, func(t *testing.T, s *site) {
 		large := strings.Repeat("x", 300<<10)
@@ -79,6 +85,7 @@ func TestStuckConnectionsMakeWayForOneThatReads(t *testing.T) {
 		}
 		for _, stuck := range all {
 			stuck.sub("a", figure, 100, nil)
+			time.Sleep(pause)
 		}
 		time.Sleep(time.Second)
 		if used, total := fair.Memory.Usage(); used > total/2 {
@@ -107,8 +114,14 @@ func TestASlowConnectionIsCutForOthersOnlyIfAllMemoryIsShort(t *testing.T) {
 				_, _, err := wall.ws.ReadMessage() // the welcome
 				must(t, err)
 				large := strings.Repeat("x", 200<<10)
-				requests := s.many(20, func(p *stub) { p.body = large })
-				greedy := s.followAs("greedy", requests...)
+				requests, greedy := s.many(30, func(p *stub) { p.body = large }), s.followAs("greedy")
+				ask := func(requests []string, pause time.Duration) { // in turn; how many fit at once is up to chance
+					for _, request := range requests {
+						_ = greedy.Follow(request) // without memory even for the refusals, the server closes it
+						time.Sleep(pause)
+					}
+				}
+				ask(requests[:20], 100*time.Millisecond)
 				isRefused := func(r string) bool { return greedy.State(r).Status == http.StatusTooManyRequests }
 				if !slices.ContainsFunc(requests, isRefused) {
 					t.Fatal("the greedy client's share isn't full")
@@ -120,10 +133,7 @@ func TestASlowConnectionIsCutForOthersOnlyIfAllMemoryIsShort(t *testing.T) {
 					others.Resize("", total-used-total/8)
 					defer others.Release()
 				}
-				for i := range 10 { // each change makes the greedy client's questions ask for memory again
-					s.set("b", i)
-					time.Sleep(time.Second)
-				}
+				ask(requests[20:], time.Second)
 				for data := []byte(nil); err == nil && len(data) < 50<<10; {
 					_, data, err = wall.ws.ReadMessage()
 				}

@@ -29,6 +29,8 @@ const (
 
 	// cutAfter is how long a client may fail to read one write while others are short of memory.
 	cutAfter = 2 * time.Second
+	// shortageLasts is how long a shortage is remembered, which is until the writes that it overlapped have been judged.
+	shortageLasts = time.Minute
 )
 
 const noMemory = "the server has no memory to spare for this subscription; follow fewer or smaller ones"
@@ -71,16 +73,16 @@ func (h *Hub) reserve(hold *fair.Hold, payer string, bytes int) bool {
 // everybody is the key in Hub.shortAt for a shortage of the whole budget.
 type everybody struct{}
 
-// isShort reports whether a payer, or everybody, has just found no memory.
-func (h *Hub) isShort(payer any, now time.Time) bool {
+// wasShort reports whether a payer, or everybody, has found no memory since shortly before a time.
+func (h *Hub) wasShort(payer any, since time.Time) bool {
 	at, ok := h.shortAt.Load(payer)
-	return ok && now.Sub(at.(time.Time)) < cutAfter
+	return ok && since.Sub(at.(time.Time)) < cutAfter
 }
 
 // forgetShortages drops the shortages that are over, so that the payers' names don't pile up.
 func (h *Hub) forgetShortages(now time.Time) {
 	for payer, at := range h.shortAt.Range {
-		if !h.isShort(payer, now) {
+		if now.Sub(at.(time.Time)) > shortageLasts {
 			h.shortAt.CompareAndDelete(payer, at)
 		}
 	}
@@ -102,10 +104,11 @@ func (c *conn) holdSubscriptions(n int) bool {
 	return c.hub.reserve(c.memory, c.payer, connectionBytes+n*subscriptionBytes)
 }
 
-// isInTheWay reports whether the connection sits on memory that somebody else is waiting for. The caller holds c.mu.
+// isInTheWay reports whether the connection sits on memory that somebody else has asked for during its write. A refused
+// subscription asks only once, so the shortage needn't have lasted. The caller holds c.mu.
 func (c *conn) isInTheWay(now time.Time) bool {
 	isStuck := c.held > freeQueueBytes && !c.writingSince.IsZero() && now.Sub(c.writingSince) > cutAfter
-	return isStuck && (c.hub.isShort(c.payer, now) || c.hub.isShort(everybody{}, now))
+	return isStuck && (c.hub.wasShort(c.payer, c.writingSince) || c.hub.wasShort(everybody{}, c.writingSince))
 }
 
 // memory returns the size of an answer's rows.
