@@ -14,11 +14,11 @@ const goalJoining = 0.1
 // joining is the CPU that a new view server takes with an empty folder.
 type joining struct {
 	orders int
-	// These are until its facts are complete: its own CPU, and what the running view server and the instances used
-	// meanwhile.
+	// These are until its facts and cases are complete: its own CPU, and what the running view server and the
+	// instances used meanwhile.
 	own, peer, instances time.Duration
 	tables               time.Duration // the part of own until it answered checkouts
-	cases                time.Duration // afterwards, until its list of cases was complete
+	cases                time.Duration // the part of all three that came after its facts were complete
 	derivedOrders        float64
 }
 
@@ -112,9 +112,13 @@ func (in *installation) join(ctx context.Context, binary string, start time.Time
 	if err := errors.Join(c.awaitFacts(ctx), c.checkFacts(ctx, start, orders)); err != nil {
 		return j, err
 	}
-	j.own, j.peer, j.instances = c.cpu(), peers.cpu()-peerCPU, in.instances.cpu()-instancesCPU
+	measure := func() time.Duration {
+		j.own, j.peer, j.instances = c.cpu(), peers.cpu()-peerCPU, in.instances.cpu()-instancesCPU
+		return j.own + j.peer + j.instances
+	}
+	untilFacts := measure()
 	j.derivedOrders = c.metric(ctx, "weir_facts_derived_orders_total")
 	err = c.awaitPages(ctx, "/v1/cases")
-	j.cases = c.cpu() - j.own
+	j.cases = measure() - untilFacts
 	return j, err
 }
