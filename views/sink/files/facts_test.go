@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -72,6 +73,27 @@ func TestAnOrdersFactsAreReplacedTogether(t *testing.T) {
 	s.Write(topology.TableOrders, 0, "2", s.rows["2"])
 	s.send("3", "06-01T10", "order.created", `"items":[{"name":"Ink"}]`) // reuses the id
 	expect(t, s.lake, items, columns, "1 Pen", "3@2025-02-05T10:00:00Z Pen", "3 Ink")
+}
+
+func TestFactsThatAnEarlierReleaseDerivedAreWrittenAgain(t *testing.T) {
+	s := openSmallShop(t)
+	items, columns := sink.FactTables[1], []string{"order_id", "product"}
+	s.rows["3"].Items[0].Name = "Ink" // stands for a value that is now derived differently
+	s.Write(topology.TableOrders, 0, "3", s.rows["3"])
+	at := s.lake.at.Tables[items.Name].Positions
+	at[0] = position{TopicID: at[0].TopicID, Content: "2", Next: at[0].Next + 1, Held: at[0].Next + 1} // as 6715800 did
+	expect(t, s.lake, items, columns, "1 Mug", "1 Pen", "2 Mug", "3 Ink")
+}
+
+// Readers take the columns of a folder from one of its files, so all files must have the same.
+func TestNewColumnsComeWithANewLayout(t *testing.T) {
+	columns := 0
+	for _, table := range slices.Concat(sink.Tables, sink.FactTables) {
+		columns += len(table.Columns)
+	}
+	if layout != 5 || columns != 256 {
+		t.Errorf("layout %d has %d columns; increase it if its columns have changed since it was released", layout, columns)
+	}
 }
 
 func TestErasureReachesTheFactsOfExpiredOrders(t *testing.T) {

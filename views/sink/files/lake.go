@@ -19,6 +19,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"weir/internal/figures/facts/stored"
 	"weir/topology"
 	"weir/topology/client"
 	"weir/topology/erasure"
@@ -181,6 +182,9 @@ func (l *Lake) update(ctx context.Context, now time.Time) (err error) {
 	tables := slices.Concat(sink.Tables, sink.FactTables)
 	for i, t := range tables {
 		content := fmt.Sprint(lakeFormats[t])
+		if slices.Contains(sink.FactTables, t) { // their rows also change with the way in which facts are derived
+			content += fmt.Sprint(" ", stored.Version)
+		}
 		if t == sink.Metrics {
 			fingerprint, err := l.metrics.Fingerprint()
 			if err != nil {

@@ -27,10 +27,10 @@ const rowGroup = 100_000
 
 // layout is the version of the file contents. Increase it to make a lake rewrite all its files, including those with
 // rows that weir no longer has. Files without a layout contain unhashed IP addresses and cards, and delta-encoded
-// strings. Layout 1 lacks the orders' risk status and outcome, layout 2 their store and number, and layout 3 some
-// columns of the facts.
+// strings. Layout 1 lacks the orders' risk status and outcome, layout 2 their store and number, and layouts 3 and 4
+// some columns of the facts.
 const (
-	layout    = 4
+	layout    = 5
 	layoutKey = "weir.layout"
 )
 
