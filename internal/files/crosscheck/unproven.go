@@ -6,6 +6,7 @@ import (
 	"math"
 	"math/bits"
 	"slices"
+	"strings"
 
 	"weir/topology/sheet/detect"
 	"weir/topology/sheet/join"
@@ -93,13 +94,15 @@ func (t *table) belowRefunds(amount *column, values []float64) string {
 		t.outOf(below, refunded, "refunded orders"))
 }
 
-// repeatedTotal describes a line's amount that is the same on the different products of most orders.
+// repeatedTotal describes a line's amount or price that is the same on the different products of most orders. A shop
+// with only a few prices has that by chance.
 func (t *table) repeatedTotal(amount *column) string {
+	const manyPrices = 20
 	product := cmp.Or(t.field("items.product_id"), t.field("items.name"), t.field("items.category"))
 	mixed := slices.DeleteFunc(slices.Clone(t.orders), func(rows []int) bool { return !product.varies(rows) })
 	same := count(mixed, func(rows []int) bool { return !amount.varies(rows) })
-	if t.m.Rows != join.Orders || t.amountField() != "items.total" || !areMost(same, len(mixed)) ||
-		len(amount.values(same)) < same {
+	isOfLine, enough := strings.HasPrefix(t.amountField(), "items."), min(same, manyPrices)
+	if t.m.Rows != join.Orders || !isOfLine || !areMost(same, len(mixed)) || len(amount.values(enough)) < enough {
 		return ""
 	}
 	return fmt.Sprintf("%s is added up over an order's rows, but it is the same on all rows of %s", amount.name,
