@@ -3,6 +3,9 @@ package main
 import (
 	"net/http"
 	"net/url"
+	"os"
+	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -25,10 +28,16 @@ func TestANewViewServerCopiesTheFactsFromARunningOne(t *testing.T) {
 		t.Errorf("the first server derived %.0f orders, want at least 120", got)
 	}
 	first.listOrders(allOrders, false)
+	first.wait("it has stored its cases", func() bool {
+		data := first.cmd.Args[slices.Index(first.cmd.Args, "--data")+1]
+		_, err := os.Stat(filepath.Join(data, "views", "cases", "CURRENT"))
+		return err == nil
+	})
 
 	copied := s.serve()
 	copied.says("copied the store of facts")
 	copied.says("copied a table's partition.*" + topology.TableMetrics)
+	copied.says("copied the cases")
 	const period = "&from=2025-12-01T00:00:00Z&to=2027-01-01T00:00:00Z"
 	paths := []string{allOrders, "/v1/cases", "/v1/facts/orders?by=country&value=n=count" + period,
 		"/v1/facts/items?by=product&value=units=sum(quantity)" + period,

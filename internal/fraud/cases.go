@@ -37,7 +37,13 @@ func NewCases(c *core.Server) *Cases {
 	if c.Book != nil {
 		cfg.Rules = c.Book.Used
 	}
+	if c.Peers != nil {
+		cfg.FromPeer = c.Peers.CopyCases
+	}
 	cases := queue.New(cfg)
+	if c.Peers != nil {
+		c.Peers.OfferCases(cases)
+	}
 	c.Register(cases)
 	c.Health.CasesReady = func() bool { return tables.Alerts.Missing() || cases.IsReady() }
 	if c.Erasures != nil {

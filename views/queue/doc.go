@@ -12,6 +12,7 @@
 //	pace.go     decides when large cases are patched or rebuilt
 //	resume.go   saves and restores the cases, and purges their files
 //	store.go    the files
+//	offer.go    lets new servers copy them
 //	source.go   reads orders for the joiner
 //	trusted.go  follows the list of trusted networks
 //	rates.go    notices when exchange rates change

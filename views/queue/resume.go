@@ -7,7 +7,6 @@ import (
 	"errors"
 	"time"
 
-	"weir/topology/table"
 	"weir/views/cases"
 	"weir/views/query"
 )
@@ -35,7 +34,7 @@ type purge struct {
 // keeper is the part of an updater that keeps the cases on disk.
 type keeper struct {
 	store      *store // nil if cases aren't kept
-	mayResume  bool   // the store is from an earlier run, and hasn't been read yet
+	mayResume  bool   // a store from an earlier run, or a peer's, hasn't been tried yet
 	restored   *index // until it is shown
 	savedAt    time.Time
 	needsPurge bool // the files may have earlier versions with an erased customer
@@ -68,8 +67,9 @@ func (u *updater) pendingPurge() *purge {
 	return nil
 }
 
-// resume continues from the store, or leaves the updater without a joiner if the store can't be trusted. It returns an
-// error only if it must be called again. The changes that were last taken are part of what it catches up on.
+// resume continues from the store, or else from a copy of a peer's. It leaves the updater without a joiner if neither
+// can be trusted, and returns an error only if it must be called again. The changes that were last taken are part of
+// what it catches up on.
 func (u *updater) resume(ctx context.Context, exchange query.Exchange) error {
 	tables := u.cfg.Tables.(resumable)
 	_, _, err := tables.Checkpoint(ctx)
@@ -77,15 +77,21 @@ func (u *updater) resume(ctx context.Context, exchange query.Exchange) error {
 		return errIndexing
 	}
 	u.mayResume = false // also after a panic
-	if err == nil {
+	mayCopy := err == nil && u.cfg.FromPeer != nil
+	if err == nil && u.store.exists() {
 		err = u.restore(ctx, tables, exchange)
 	}
+	if mayCopy && u.joiner == nil && ctx.Err() == nil {
+		if u.dropStore(); u.store != nil && u.cfg.FromPeer(ctx, u.cfg.Program, u.cfg.Dir) {
+			err = u.restore(ctx, tables, exchange)
+		}
+	}
 	switch {
-	case err == nil:
+	case u.joiner != nil:
 		u.cfg.Logger.Debug("cases restored from disk", "cases", len(u.restored.entries)+len(u.restored.archive.summaries))
 	case ctx.Err() != nil:
-		return err
-	default:
+		return ctx.Err()
+	case err != nil:
 		u.cfg.Logger.Info("cannot use the stored cases; joining them again", "reason", err)
 	}
 	return nil
@@ -123,7 +129,7 @@ func (u *updater) restore(ctx context.Context, tables resumable, exchange query.
 	}
 	err = tables.ChangedSince(ctx, checkpoint, func(entity string) {
 		joiner.Touch(entity)
-		u.needsPurge = u.needsPurge || table.IsStandIn(idOf(entity)) // erased while an older version was running
+		u.needsPurge = u.needsPurge || isErased(entity) // since the checkpoint
 	})
 	if err == nil {
 		u.joiner, u.allAlerts, u.allOrders, u.replaceAll = joiner, true, false, true
@@ -174,11 +180,7 @@ func (u *updater) save(ctx context.Context) bool {
 	}
 	now, err := json.Marshal(settings{u.cfg.Program, u.base, u.trusted.sum, u.rates.hasRates, u.rates.saved()})
 	if err == nil {
-		u.joiner.Save(u.store.putRecord)
-		err = u.store.commit(checkpoint, now)
-	}
-	if err == nil && (u.needsPurge || u.pendingPurge() != nil) {
-		u.needsPurge, err = false, u.store.db.Purge()
+		err = u.write(checkpoint, now)
 	}
 	if err != nil {
 		u.cfg.Logger.Warn("cannot store cases; they will be joined again after a restart", "error", err)
@@ -188,11 +190,28 @@ func (u *updater) save(ctx context.Context) bool {
 	return true
 }
 
+// write stores the joiner's changes, and purges the files if that is due. Peers get the files only between two writes.
+func (u *updater) write(checkpoint, settings []byte) error {
+	u.offer.mu.Lock()
+	defer u.offer.mu.Unlock()
+	u.offer.db = nil // also after an error or a panic
+	u.joiner.Save(u.store.putRecord)
+	err := u.store.commit(checkpoint, settings)
+	if err == nil && (u.needsPurge || u.pendingPurge() != nil) {
+		u.needsPurge, err = false, u.store.db.Purge()
+	}
+	if err == nil {
+		u.offer.db = u.store.db
+	}
+	return err
+}
+
 // dropStore deletes the files, whose records the joiner no longer knows or can't bring up to date.
 func (u *updater) dropStore() {
 	if u.mayResume, u.restored, u.moves, u.needsPurge = false, nil, nil, false; u.store == nil {
 		return
 	}
+	u.offer.withdraw()
 	u.emptyArchive()
 	if err := u.store.remove(); err != nil {
 		u.cfg.Logger.Warn("cannot delete the stored cases; stop the server, and delete their folder", "error", err)

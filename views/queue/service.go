@@ -47,6 +47,8 @@ type Config struct {
 	// Dir is the folder in which cases outlive a restart; without it, they don't. Program identifies this build of weir,
 	// because another may join them differently.
 	Dir, Program string
+	// FromPeer, if set, fills Dir from the OpenFiles of another server, and reports whether any had cases to send.
+	FromPeer func(ctx context.Context, program, dir string) bool
 	// OnChange, if set, is called after cases have changed. It must not block.
 	OnChange func()
 	Logger   *slog.Logger
@@ -71,6 +73,7 @@ type Service struct {
 	isUsed              atomic.Bool   // somebody has read cases
 	isJoining, isReady  atomic.Bool
 	purgeWanted, purged atomic.Pointer[purge]
+	offer               offer
 
 	mu      sync.RWMutex
 	index   *index
@@ -280,7 +283,8 @@ func (s *Service) Run(ctx context.Context) error {
 	if _, ok := s.cfg.Tables.(resumable); ok && s.cfg.Dir != "" {
 		files := &store{dir: s.cfg.Dir, log: s.cfg.Logger}
 		defer files.close() // the next start checks the files
-		u.store, u.mayResume = files, files.exists()
+		defer s.offer.withdraw()
+		u.store, u.mayResume = files, files.exists() || s.cfg.FromPeer != nil
 	}
 	err := errJoining
 	for waiting := []chan struct{}(nil); ctx.Err() == nil; {

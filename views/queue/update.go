@@ -5,7 +5,6 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"weir/processors/orders"
@@ -92,6 +91,9 @@ func (u *updater) update(ctx context.Context, take func() Changes, isExact bool)
 	if err != nil {
 		return err
 	}
+	if u.restored != nil { // the changelog of orders doesn't show the erasure of a customer who has only alerts left
+		u.needsPurge = u.needsPurge || slices.ContainsFunc(changed, hasErasedEntity)
+	}
 	u.publish(changed, removed, exchange, State{Partial: !complete, Progress: progress})
 	u.builtLarge = u.joiner.LargeOrders() > 0
 	u.pace.note(u.joiner, changed, began, len(u.unread) > 0)
@@ -111,16 +113,22 @@ func (u *updater) update(ctx context.Context, take func() Changes, isExact bool)
 
 // mayErase reports whether the changes may erase a customer who is in a case.
 func (u *updater) mayErase(c *Changes) bool {
-	return c.AllRows || slices.ContainsFunc(c.Alerts, func(entity string) bool {
-		_, id, _ := strings.Cut(entity, ":")
-		return table.IsStandIn(id)
-	}) || u.index != nil && slices.ContainsFunc(c.Orders, func(id string) bool {
+	if c.AllRows || slices.ContainsFunc(c.Alerts, isErased) {
+		return true
+	}
+	return u.index != nil && slices.ContainsFunc(c.Orders, func(id string) bool {
 		if u.index.casesWith(id) == 0 {
 			return false
 		}
 		row, _ := u.cfg.Tables.Order(id)
 		return row != nil && orders.IsErased(row)
 	})
+}
+
+func isErased(entity string) bool { return table.IsStandIn(idOf(entity)) }
+
+func hasErasedEntity(c *cases.Case) bool {
+	return slices.ContainsFunc(c.Alerts, func(a *cases.Alert) bool { return isErased(a.Entity) })
 }
 
 // dropCases makes requests fail until an update succeeds, because the old cases would still show an erased customer.

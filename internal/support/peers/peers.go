@@ -1,4 +1,4 @@
-// Package peers copies the store of facts and the tables from a running view server to a new one, which is far cheaper
+// Package peers copies the facts, tables and cases from a running view server to a new one, which is far cheaper
 // than building them again. Calls use the client and the mutual TLS of remote tables.
 package peers
 
@@ -39,10 +39,11 @@ type Peers struct {
 	Addresses func(context.Context) ([]string, error)
 	Logger    *slog.Logger
 
-	offer        atomic.Pointer[Offer]
-	isSending    atomic.Bool // the facts
-	sendingTable sync.Mutex
-	sources      tableSources
+	offer         atomic.Pointer[Offer]
+	cases         atomic.Pointer[Cases]
+	isSending     atomic.Bool // the facts
+	sendingFolder sync.Mutex
+	sources       folderSources
 }
 
 // Offer is what a view server sends to others.
@@ -60,6 +61,7 @@ func (p *Peers) Handler() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET "+factsPath, p.sendFacts)
 	mux.HandleFunc("GET "+tablesPath+"{table}/{partition}", p.sendTable)
+	mux.HandleFunc("GET "+casesPath+"{program}", p.sendCases)
 	return mux
 }
 
