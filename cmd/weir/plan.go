@@ -102,7 +102,7 @@ func printFactsAdvice(w io.Writer, ordersPerDay float64, p, thin capacity.Plan) 
 	}
 	fmt.Fprintf(w, "If it copies from a running one (remote_tables.serve_listen), both together need about %s.\n"+
 		"The first one can't copy, and nor can the first after a change of custom fields or of the facts' format.\n",
-		roughTime(p.CopyMinutes+p.CasesMinutes))
+		roughTime(p.CopyMinutes))
 	fmt.Fprintf(w, "In each weir serve, %s of the disk is for reports, lists of orders and search.\n", size(p.FactsGB))
 	if p.StoredOrders > capacity.ScannedOrders {
 		fmt.Fprintf(w, "Their speed was measured with %d orders, and you will have %.0f.\n", capacity.ScannedOrders,

@@ -112,7 +112,8 @@ func (n *Node) shareFacts(context.Context) error {
 	}
 	n.shared.Peers = &peers.Peers{Client: remote.NewClient(config), Addresses: n.otherServers, Logger: n.Logger}
 	handler := n.shared.Peers.Handler()
-	n.Logger.Info("offering facts and tables to new view servers", "address", ln.Addr(), "advertised", n.factsAddress)
+	n.Logger.Info("offering facts, tables and cases to new view servers", "address", ln.Addr(),
+		"advertised", n.factsAddress)
 	n.parts.start("copies of the facts", func(ctx context.Context) error {
 		return httpserver.ServeTables(ctx, ln, handler, config, n.Logger)
 	})

@@ -25,12 +25,12 @@ const (
 	FillMicros = 625
 	// These are what a new view server and its peer take if it copies the peer's files, as shares of FillMicros: for an
 	// order in the table, for the same with remote tables, and for an archived order, which has only facts.
-	// They were measured with 100,000 orders of the workload of `weir bench --config joining`.
-	CopyShare         = 0.33
-	RemoteCopyShare   = 0.11
+	// The first two include the cases. They were measured with `weir bench --config joining`.
+	CopyShare         = 0.18
+	RemoteCopyShare   = 0.12
 	ArchivedCopyShare = 0.026
-	// CasesMicros is what a new view server then takes for each order in the table, to join the alerts into cases. With
-	// remote tables it takes RemoteCasesMicros, which includes the instances that answer it.
+	// CasesMicros is what a new view server without a peer takes for each order in the table, to join the alerts into
+	// cases. With remote tables it takes RemoteCasesMicros, which includes the instances that answer it.
 	CasesMicros       = 270
 	RemoteCasesMicros = 1300
 	// ScannedOrders is the largest store of facts on which queries were measured.

@@ -58,9 +58,9 @@ type Plan struct {
 	FactsGB float64 `json:"facts_gb_each"`
 	// FillMinutes is the CPU time that a view server with an empty disk takes for its tables and facts, without a peer.
 	FillMinutes float64 `json:"fill_minutes"`
-	// CopyMinutes is the same if it copies from a running one, whose CPU time is included. It is 0 with ClickHouse.
+	// CopyMinutes is the CPU time of both servers if it copies those and the cases instead. It is 0 with ClickHouse.
 	CopyMinutes float64 `json:"copy_minutes,omitzero"`
-	// CasesMinutes is the CPU time for joining the cases, which comes on top of either before the server is ready.
+	// CasesMinutes is the CPU time for joining the cases, which comes on top of FillMinutes.
 	CasesMinutes float64 `json:"cases_minutes"`
 	// ClickHouseFrom is the number of orders per day from which the facts belong in ClickHouse, if view servers copy
 	// from each other. CopyFrom is the number from which they should do that, or else use ClickHouse.

@@ -94,7 +94,7 @@ func TestClickHouseIsAdvisedOnceACopyOrTheFirstFillTakesTooLong(t *testing.T) {
 	for _, c := range []struct {
 		factsDays              time.Duration
 		from, fillMin, copyMin float64
-	}{{0, 97_000, 182, 60}, {1100, 32_000, 367, 28}} {
+	}{{0, 178_000, 334, 60}, {1100, 32_000, 367, 19}} {
 		l := shop(c.from)
 		l.Facts = c.factsDays * 24 * time.Hour
 		p, err := For(l)
@@ -152,7 +152,9 @@ func TestConstantsMatchTheManual(t *testing.T) {
 		"expires | 490 |": KeyBytes == 490, "in Kafka | 180 |": ArchiveBytes == 180,
 		"compressed | 120 |": SourceBytes == 120, "live stream | 550 |": OwnBytes == 550,
 		"W takes 1.0 GB of memory": InstanceMB == 1000, "allows 700 MB": ServerMB == 700,
-		"cases | 270 µs": CasesMicros == 270, "| 1,300 µs |": RemoteCasesMicros == 1300,
+		"cases takes 270 µs": CasesMicros == 270, "or 1,300 µs": RemoteCasesMicros == 1300,
+		"tables | 112 µs": math.Round(100*112.0/FillMicros) == 100*CopyShare,
+		"tables | 74 µs":  math.Round(100*74.0/FillMicros) == 100*RemoteCopyShare,
 	} {
 		if !constant || !strings.Contains(string(page), figure) {
 			t.Errorf("%q isn't both in docs/performance.md and in constants.go", figure)
