@@ -319,7 +319,7 @@ type RemoteTables struct {
 	Listen     string `yaml:"listen"`    // "": this instance answers none
 	Advertise  string `yaml:"advertise"` // host or host:port
 	SecretFile string `yaml:"secret_file"`
-	// ServeListen is where a view server offers its facts and tables. If it is empty, the server neither offers nor
+	// ServeListen is where a view server offers its files. If it is empty, the server neither offers nor
 	// copies them. It can't be Listen, which a view server may share with an instance on the same machine.
 	ServeListen string `yaml:"serve_listen"`
 }

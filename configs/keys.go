@@ -321,7 +321,7 @@ var keys = []Key{
 	{Path: "remote_tables.secret_file",
 		Help: "file with the secret that instances and view servers share, of at least 32 characters"},
 	{Path: "remote_tables.serve_listen",
-		Help: "address at which weir serve offers its facts and tables to new view servers; " +
+		Help: "address at which weir serve offers its facts, tables and cases to new view servers; " +
 			"it then also copies theirs (default: none)"},
 	{Path: "process.listen", Flag: "listen", On: []string{"process", "sink"},
 		Help: "listen address for /metrics, /healthz, /readyz and /debug/pprof (default: none)"},

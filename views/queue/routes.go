@@ -148,7 +148,8 @@ func (s *Routes) FindCase(ctx context.Context, id string) (*Entry, State, error)
 	case err != nil:
 		return nil, state, s.Problem(err)
 	case e == nil:
-		detail := fmt.Sprintf("there is no case %q; its evidence may have expired or been withdrawn", id)
+		detail := fmt.Sprintf("there is no case %q; its evidence may have expired or been withdrawn, or an erasure "+
+			"has given it a new id", id)
 		return nil, state, s.NotFound(detail, id, state.Progress)
 	}
 	return e, state, nil

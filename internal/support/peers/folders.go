@@ -42,7 +42,7 @@ type Cases interface {
 func (p *Peers) OfferCases(c Cases) { p.cases.Store(&c) }
 
 func (p *Peers) sendTable(w http.ResponseWriter, r *http.Request) {
-	p.sendFolder(w, func(files *filecopy.Opened) error {
+	p.sendFolder(w, r, func(files *filecopy.Opened) error {
 		offer := p.offer.Load()
 		if offer == nil || offer.Facts() == nil { // it may still be reading the tables too
 			return errIncomplete
@@ -56,7 +56,7 @@ func (p *Peers) sendTable(w http.ResponseWriter, r *http.Request) {
 }
 
 func (p *Peers) sendCases(w http.ResponseWriter, r *http.Request) {
-	p.sendFolder(w, func(files *filecopy.Opened) error {
+	p.sendFolder(w, r, func(files *filecopy.Opened) error {
 		cases := p.cases.Load()
 		if cases == nil {
 			return errIncomplete
@@ -70,7 +70,7 @@ func (p *Peers) sendCases(w http.ResponseWriter, r *http.Request) {
 }
 
 // sendFolder serves one folder at a time. Others wait, because a folder takes far less time than the facts.
-func (p *Peers) sendFolder(w http.ResponseWriter, open func(*filecopy.Opened) error) {
+func (p *Peers) sendFolder(w http.ResponseWriter, r *http.Request, open func(*filecopy.Opened) error) {
 	p.sendingFolder.Lock()
 	defer p.sendingFolder.Unlock()
 	var files filecopy.Opened
@@ -79,8 +79,9 @@ func (p *Peers) sendFolder(w http.ResponseWriter, open func(*filecopy.Opened) er
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)
 		return
 	}
-	if out := newTimedWriter(w); gob.NewEncoder(out).Encode(files.List) == nil {
-		_ = files.Send(out) // the other side notices that bytes are missing
+	out := newTimedWriter(w)
+	if gob.NewEncoder(out).Encode(files.List) == nil && files.Send(out) == nil { // or the other side misses bytes
+		p.Logger.Info("sent files to a new view server", "path", r.URL.Path, "to", r.RemoteAddr)
 	}
 }
 

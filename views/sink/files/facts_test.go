@@ -92,7 +92,7 @@ func TestNewColumnsComeWithANewLayout(t *testing.T) {
 		columns += len(table.Columns)
 	}
 	if layout != 5 || columns != 256 {
-		t.Errorf("layout %d has %d columns; increase it if its columns have changed since it was released", layout, columns)
+		t.Errorf("layout %d has %d columns; increase it if that has changed since its release", layout, columns)
 	}
 }
 
