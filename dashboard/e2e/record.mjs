@@ -62,9 +62,13 @@ canned.rest['/v1/assessments?differs=true&limit=3'] = await shop.get('/v1/assess
 canned.rest['/v1/alerts?limit=1'] = await shop.get('/v1/alerts?limit=1') // for the filters of Cases, once opened
 for (const where of ['product~c-', 'product_id~c-', 'coupon~c-']) { // what the stories of Ctrl K ask besides
   const [table, by, value] = where.startsWith('coupon') ? ['orders', 'coupon', 'count']
-    : ['items', 'product_id,product', 'sum(quantity)']
+    : ['items', where.startsWith('product_id') ? 'product_id,product' : 'base_product', 'sum(quantity)']
   const path = `/v1/facts/${table}?` + new URLSearchParams({ where, by, value: 'n=' + value, sort: '-n', limit: 5 })
   canned.rest[path] = await shop.get(path)
+}
+const order = await shop.get('/v1' + canned.pages.find(page => page.name === 'order').path)
+for (const [, card] of JSON.stringify(order).matchAll(/"fingerprint":"([^"]+)"/g)) { // shown once a story holds it
+  canned.rest[`/v1/entities/card/${card}/lists`] = await shop.get(`/v1/entities/card/${card}/lists`)
 }
 canned.rest['POST /v1/search'] = await shop.post('/v1/search', { q: 'c-' })
 const records = [{ type: 'OrderPlaced', buyer: { id: '84f21' }, ship_to: 'NL' }, { type: 'OrderPaid' }, { type: 'CartSaved' }]

@@ -177,7 +177,7 @@ function Money({ o }) {
   const [parts, included] = partsOf(c).map(lines => lines.map(([name, amount]) => row(name, f.exact(amount))))
   const unpaid = s.cancelled_at && !s.dispatched_at ? 'Not captured' : 'Outstanding'
   return html`<section class="panel" aria-labelledby="p-money"><header><h2 id="p-money">Amounts</h2><span class="sp"></span>
-      <span class="sm muted">${c.total.currency}</span></header><table class="tbl"><tbody>
+      <span class="sm muted">${c.total.currency}</span></header><table class="tbl amounts"><tbody>
     ${parts}${row('Total', c.total.unknown ? 'unknown' : f.exact(c.total), 'b')}${included}
     ${!c.created_total.unknown && c.created_total.amount !== c.total.amount && row('Original total', f.exact(c.created_total))}${row(s.deleted_at ? 'Still counted' : 'Captured', f.exact(s.captured))}${BigInt(s.refunded.amount) !== 0n && row('Refunded', f.exact(s.refunded), 'warn')}
     ${c.total.unknown || s.deleted_at ? '' : open > 0n ? row(unpaid, f.exact(rest(open)), s.dispatched_at && !paysLater(c.terms) ? 'bad b' : '') : open < 0n ? row('Overpaid', f.exact(rest(-open)), 'bad b') : row('Paid in full', after(o, 'payment.captured', s.paid_at) ?? '–', 'good')}
