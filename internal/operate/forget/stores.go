@@ -39,7 +39,7 @@ var stores = []store{
 		views/assessments.Service views/assessments.store views/decide.Recent views/books.Follower
 		views/deadletter.Reader views/incidents.book views/incidents.Service views/labels.decided topology/compacted
 		views/queue.Service views/queue.trusted views/query.Catalogue views/prom.server views/webhook.mirror
-		views/queue.packed views/queue.archive
+		views/queue.packed views/queue.archive views/queue.offer
 		views/live.alertFeed views/live.metricFeed views/live.orderFeed views/live.responses views/learning.results
 		views/query.Kept views/query.Trail internal/figures/questions.factsTrail
 		views.Facts internal/figures/facts/store views/verdict/push.alerted views/verdict/push.Recorder
