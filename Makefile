@@ -206,20 +206,26 @@ storybook: build $(NODE_MODULES) ## record the storybook's data again, after a p
 stories: build ## serve the storybook, which shows every dashboard page in every state
 	WEIR_BINARY=$(CURDIR)/bin/weir node dashboard/e2e/stories.mjs
 
+# Tools that run beside the optimized program reuse its compiled packages, instead of compiling all of weir again.
+RUN_OPTIMIZED = $(GO) run -trimpath -pgo=cmd/weir/default.pgo
+
 .PHONY: bench
 bench: optimized ## measure CPU, latency and scaling against their goals; BESIDE names an older binary to compare
 	.ci/peer/run
 	.ci/flink/run
-	$(GO) run ./internal/dev/clickhouse-exec .ci/kafka exec bash -ec \
+	$(RUN_OPTIMIZED) ./internal/dev/clickhouse-exec .ci/kafka exec bash -ec \
 		'bench="./bin/weir bench --brokers $$WEIR_KAFKA --peer .ci/peer/run"; unset WEIR_KAFKA; \
+		./bin/weir bench --decide --warm 8s --measure 20s $(ARGS); \
+		./bin/weir bench --decide --warm 8s --measure 20s --hot $(ARGS); \
+		$$bench --decide --warm 8s --measure 20s --queries 400 $(ARGS); \
 		$$bench --config all --flink .ci/flink/run --profiles bin/bench $(ARGS); \
-		./bin/weir bench --config board --data bin/bench --profiles bin/bench $(ARGS); \
 		$$bench --config speed --runs 3 --warm 10s --measure 6s --beside "$(BESIDE)" $(ARGS); \
-		$$bench --config scale --beside "$(BESIDE)" --with-clickhouse "$$CLICKHOUSE_URL" $(ARGS)'
+		$$bench --config scale --beside "$(BESIDE)" --with-clickhouse "$$CLICKHOUSE_URL" $(ARGS); \
+		./bin/weir bench --config board --data bin/bench --warm 24s --measure 45s --profiles bin/bench $(ARGS)'
 
 .PHONY: soak
 soak: optimized ## run `weir up` for SOAK (1h) and a month of orders; plot CPU, memory and disk in bin/soak/soak.svg
-	$(GO) run ./internal/dev/soak -for $(SOAK) $(ARGS) bin/weir $(BESIDE)
+	$(RUN_OPTIMIZED) ./internal/dev/soak -for $(SOAK) $(ARGS) bin/weir $(BESIDE)
 
 .PHONY: crash
 crash: ## kill and freeze instances and brokers of Apache Kafka, and the embedded broker; read a database through Debezium
