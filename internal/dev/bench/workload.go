@@ -3,6 +3,7 @@ package bench
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"math/rand"
 	"strconv"
@@ -134,7 +135,8 @@ func (s *sender) send(ctx context.Context, r record) {
 	s.sent++
 	s.cl.Produce(ctx, &kgo.Record{Topic: s.topics[r.stream], Key: []byte(r.key), Value: []byte(r.value)},
 		func(_ *kgo.Record, err error) {
-			if err != nil {
+			// A measurement ends its stream by cancelling ctx, which fails the records that are still buffered.
+			if err != nil && !errors.Is(err, context.Canceled) {
 				s.failed.CompareAndSwap(nil, &err)
 			}
 		})
