@@ -1,5 +1,5 @@
 // Command soak checks that `weir up` stays small over time. It runs an hour of live orders, then a month of orders at
-// full speed, and fails if weir uses more CPU, memory or disk than docs/performance.md allows. Run it with `make soak`.
+// full speed, and fails if weir uses more CPU, memory or disk than soakLimit allows. Run it with `make soak`.
 package main
 
 import (
