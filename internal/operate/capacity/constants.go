@@ -37,8 +37,8 @@ const (
 	ScannedOrders = 5_000_000
 	// InstanceCores is the CPU that each instance takes for its transactions, whatever its share of a live stream.
 	// BrokerCores is what those transactions take on the brokers.
-	InstanceCores = 0.09
-	BrokerCores   = 0.15
+	InstanceCores = 0.06
+	BrokerCores   = 0.13
 
 	// SourceBytes and OwnBytes are the compressed bytes per event in the source topics and in weir's own topics.
 	SourceBytes = 120
