@@ -59,6 +59,6 @@ const (
 	InstanceMB = 1000
 	ServerMB   = 700
 	// SinkMB is the memory of a sink for ClickHouse, and CaseBytes that of an open case in a view server.
-	SinkMB    = 180
+	SinkMB    = 240
 	CaseBytes = 3_600
 )

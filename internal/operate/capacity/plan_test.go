@@ -146,7 +146,7 @@ func TestConstantsMatchTheManual(t *testing.T) {
 	for figure, constant := range map[string]bool{
 		"process` on that stream | 65 µs": ProcessMicros == 65, "the sink for that | 33 µs": SinkMicros == 33,
 		"per second | 114 µs": ServeMicros == 114, "remote tables | 28 µs": ThinServeMicros == 28,
-		"625 µs per order": FillMicros == 625, "under 180 MB": SinkMB == 180, "takes 3.6 KB": CaseBytes == 3600,
+		"625 µs per order": FillMicros == 625, "under 240 MB": SinkMB == 240, "takes 3.6 KB": CaseBytes == 3600,
 		"| 20,000 | 15.6 µs": MeasuredRate == 20_000, "on disk | 1,500 |": StoredBytes == 1500,
 		"its alerts | 100 |": AlertBytes == 100, "store | 480 |": FactBytes == 480,
 		"expires | 490 |": KeyBytes == 490, "in Kafka | 180 |": ArchiveBytes == 180,
