@@ -42,7 +42,7 @@ var (
 		"config", "backup", "restore", "import"}
 	onSources = []string{"up", "process", "import", "replay", "mapping", "dead-letters", "topics", "topology", "doctor"}
 	onClients = []string{"tune", "labels", "inspect", "coverage", "ledger", "import", "query", "connections", "verdicts",
-		"rules", "metrics", "monitors", "tokens", "audit", "dead-letters", "export", "webhooks"}
+		"rules", "metrics", "monitors", "tokens", "audit", "dead-letters", "export", "webhooks", "pipeline"}
 	onSchemas = []string{"up", "connect", "process", "serve", "rules", "metrics", "monitors",
 		"dead-letters", "topics", "doctor"}
 )
@@ -373,7 +373,7 @@ var keys = []Key{
 	{Path: "output.format", Flag: "format", Help: "output format", OneOf: []string{"text", "json", "mermaid", "strimzi",
 		"terraform"},
 		On: []string{"import", "mapping", "topics", "topology", "doctor", "inspect", "rules", "metrics",
-			"monitors", "labels", "tokens", "audit", "forget", "webhooks", "dead-letters",
+			"monitors", "labels", "tokens", "audit", "forget", "webhooks", "dead-letters", "pipeline",
 			"config", "plan", "coverage", "ledger", "connections"}},
 
 	{Path: "export.output", Flag: "output", On: []string{"export"},

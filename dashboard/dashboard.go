@@ -40,7 +40,7 @@ type asset struct {
 }
 
 // pages are the first parts of paths that are pages whatever follows: an order's id may look like a file's name.
-var pages = []string{"funnel", "cases", "fraud", "orders", "customers", "entities", "rules"}
+var pages = []string{"funnel", "cases", "fraud", "orders", "customers", "entities", "rules", "pipeline"}
 
 // Handler serves the dashboard. Paths without a file extension, and those under pages, are pages of the one-page
 // application. base is the path under which browsers reach it, such as /weir; "": the root.

@@ -26,11 +26,16 @@ import { money } from './money.mjs'
 import { moving } from './moving.mjs'
 import { newRule } from './newrule.mjs'
 import { orders } from './orders.mjs'
+import { pipelineEvents } from './pipeline-events.mjs'
+import { pipelineFlow } from './pipeline-flow.mjs'
+import { pipelineLetters } from './pipeline-letters.mjs'
+import { pipelineMetrics } from './pipeline-metrics.mjs'
 import { places } from './places.mjs'
 import { questions } from './questions.mjs'
 import { recovery } from './recovery.mjs'
 import { reports } from './reports.mjs'
 import { risk } from './risk.mjs'
+import { selfMonitoring } from './self-monitoring.mjs'
 import { setup } from './setup.mjs'
 import { Shop } from './shop.mjs'
 import { smallShop } from './smallshop.mjs'
@@ -63,4 +68,6 @@ describe('the dashboard', { concurrency: true }, () => {
     void inOrder(setup, connections, reports, figures, home, smallShop, loading, storybook))
   describe('on imported and replayed orders', { concurrency: 1 }, () => void inOrder(importing, risk, questions, learn))
   describe('on the demo and a long history', { concurrency: 1 }, () => void inOrder(demo, hour, history, moving))
+  describe('as an engineer', { concurrency: 1 }, () =>
+    void inOrder(pipelineFlow, pipelineEvents, pipelineLetters, pipelineMetrics, selfMonitoring))
 })

@@ -3,7 +3,8 @@
 
 /** The icon of each place. A place opens the first of its tabs that the user's role may see. */
 export const PLACES = {
-  Home: 'pulse', Inbox: 'inbox', Orders: 'box', Analytics: 'metric', Boards: 'home', Fraud: 'shield', Settings: 'gear',
+  Home: 'pulse', Inbox: 'inbox', Orders: 'box', Analytics: 'metric', Boards: 'home', Fraud: 'shield',
+  Pipeline: 'ops', Settings: 'gear',
 }
 
 const entity = () => import('./entity.js').then(m => m.Entity)
@@ -98,6 +99,15 @@ export const PAGES = {
     load: () => import('../pages/matches/matches.js').then(m => m.Matches),
     item: () => import('./alert.js').then(m => m.Match),
   },
+
+  '/pipeline': {
+    place: 'Pipeline', title: 'Flow', key: 'g', words: 'kafka topology graph groups lag partitions instances scale',
+    load: () => import('../pages/pipeline/pipeline.js').then(m => m.Pipeline),
+  },
+  '/pipeline/events': { place: 'Pipeline', title: 'Events', words: 'tail messages records topics offsets payloads' },
+  '/pipeline/tables': { place: 'Pipeline', title: 'Look up a key', words: 'tables state rows leveldb owner' },
+  '/pipeline/dead-letters': { place: 'Pipeline', title: 'Dead letters', words: 'refused rejected records replay' },
+  '/pipeline/metrics': { place: 'Pipeline', title: 'Windowed metrics', words: 'new tumbling hopping subscribe' },
 
   '/settings': {
     place: 'Settings', title: 'Shop', role: 'admin',

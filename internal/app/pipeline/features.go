@@ -10,6 +10,7 @@ import (
 	"weir/internal/files/register"
 	"weir/internal/fraud"
 	"weir/internal/operate/deadletters"
+	"weir/internal/operate/tail"
 	"weir/internal/shops/connections"
 	"weir/internal/shops/connections/shopify"
 	"weir/internal/shops/connections/stripe"
@@ -53,6 +54,7 @@ func (s *Server) features(c *core.Server) ([]route.Feature, error) {
 		settings.NewFeature(c.SettingsRoutes, c.Settings, c.Registry),
 		connect.NewFeature(c),
 		deadletters.NewFeature(c),
+		tail.NewFeature(c),
 		names.NewFeature(c, stores.List),
 		figures.NewDefinitions(c),
 		figures.NewPromQL(c),

@@ -1,0 +1,5 @@
+import { h } from '../../../html.js'
+
+export function Flow() {
+  return <div class="head" />
+}

@@ -1,0 +1,5 @@
+import { h } from '../../../html.js'
+
+export function DeadLetters() {
+  return <div class="head" />
+}

@@ -1,0 +1,5 @@
+import { h } from '../../../html.js'
+
+export function WindowedMetrics() {
+  return <div class="head" />
+}

@@ -1,0 +1,5 @@
+import { h } from '../../../html.js'
+
+export function Tables() {
+  return <div class="head" />
+}
