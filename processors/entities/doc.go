@@ -7,6 +7,7 @@
 //	step.go      Step: record + row → row + findings; pure
 //	erase.go     takes a customer out of rows
 //	insert.go    observations into the row, each once
+//	refill.go    recognizes the values of a repeated fill in buckets
 //	undo.go      takes the events of an undone import out of the row
 //	row.go       the row's bytes
 //	fold.go      buckets: what a row can no longer keep one by one; compact.go: what goes and what folds

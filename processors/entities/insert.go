@@ -77,6 +77,9 @@ func (s *scratch) leaveOutFolded(since []int64, counts *Counts) error {
 	if !s.shape.bucketed && len(s.folds) == 0 && !s.again {
 		return nil
 	}
+	if slices.ContainsFunc(s.fresh, func(r ref) bool { return !r.fresh }) {
+		s.findStretches(since)
+	}
 	n := 0
 	for _, r := range s.fresh {
 		b := s.bytes(&r)
@@ -130,7 +133,7 @@ func (s *scratch) isNew(series uint32, r *ref) bool {
 }
 
 // isFolded reports whether buckets have a value of an event that is told once more. What is read again from the log is
-// there if its series was kept when the event came.
+// there if its series was kept when the event came, or if an earlier fill has brought it.
 func (s *scratch) isFolded(series uint32, r *ref, since []int64) bool {
 	at := s.shape.find(series, 0)
 	if at < 0 {
@@ -141,7 +144,11 @@ func (s *scratch) isFolded(series uint32, r *ref, since []int64) bool {
 	if r.fresh {
 		return covered
 	}
-	return (covered || s.shape.series[at].method != rule.Exact) && (since == nil || since[at] < r.at)
+	if !covered && s.shape.series[at].method == rule.Exact {
+		return false
+	}
+	_, isRepeat := stretchAt(s.stretches[at], r.at)
+	return since == nil || since[at] < r.at || isRepeat
 }
 
 func compareRefs(a, b ref) int {

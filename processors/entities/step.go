@@ -78,6 +78,8 @@ type scratch struct {
 	excess []int
 	kept   []int
 
+	stretches [][]stretch // by series; set only for a record of a fill
+
 	first   ref // the earliest fresh observation
 	inner   bool
 	touched []touch // by series; set if inner

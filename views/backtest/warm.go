@@ -86,7 +86,7 @@ func SeriesOf(set *rule.Set, names []string) (map[uint32]bool, error) {
 }
 
 // Warm reads events again and sends what the series keep of them. Rules raise nothing at them. Sending the same again changes
-// nothing: group entities knows events by their identity.
+// nothing, however much of the first attempt arrived.
 func Warm(ctx context.Context, o WarmOptions) (*Warmed, error) {
 	if o.Orders == (orders.Settings{}) {
 		o.Orders = orders.DefaultSettings()
@@ -97,7 +97,8 @@ func Warm(ctx context.Context, o WarmOptions) (*Warmed, error) {
 	}
 	installation.UpTo = topology.GroupOrders
 	groups := simulation.Groups(installation)
-	w := &warming{series: o.Series, after: o.After, out: &Warmed{}}
+	w := newWarming(&o)
+	defer w.histories.close()
 	var stores []*rows
 	cfg := sim.Config{Stream: true, Start: time.UnixMilli(1), Idle: defaultIdle, Rows: func(string, int32) sim.Rows {
 		s := newRows(o.TempDir, defaultMemory/2)
@@ -118,6 +119,9 @@ func Warm(ctx context.Context, o WarmOptions) (*Warmed, error) {
 	for _, s := range stores {
 		err = errors.Join(err, s.err)
 	}
+	if err == nil {
+		err = w.sendHistories(ctx, &o)
+	}
 	for _, g := range groups {
 		counts := c.Counters(g.Name)
 		w.out.Waiting += counts[orders.CounterWaiting] + counts[aliases.CounterWaiting]
@@ -133,13 +137,7 @@ func (w *warming) play(ctx context.Context, c *sim.Cluster, o *WarmOptions) erro
 		if err := c.Settle(); err != nil {
 			return err
 		}
-		if o.Progress != nil {
-			o.Progress(w.out.Events)
-		}
-		w.out.Records += int64(len(w.records))
-		err := o.Send(ctx, w.records)
-		w.records = nil
-		return err
+		return w.flush(ctx, o)
 	}
 	for r, err := range o.Events {
 		if err := errors.Join(err, ctx.Err()); err != nil {
@@ -157,10 +155,47 @@ func (w *warming) play(ctx context.Context, c *sim.Cluster, o *WarmOptions) erro
 
 // warming stands where group entities would: it keeps of observations what is wanted, and marks it.
 type warming struct {
-	series  map[uint32]bool
-	after   map[uint32]event.UnixMilli
-	records []sim.Record
-	out     *Warmed
+	series    map[uint32]bool
+	after     map[uint32]event.UnixMilli
+	histories *histories
+	records   []sim.Record // of the next batch
+	out       *Warmed
+}
+
+func newWarming(o *WarmOptions) *warming {
+	return &warming{series: o.Series, after: o.After, histories: newHistories(o.TempDir), out: &Warmed{}}
+}
+
+// flush reports the progress, and sends the batch. It sends an empty one too, so that the caller can stop a long read.
+func (w *warming) flush(ctx context.Context, o *WarmOptions) error {
+	if o.Progress != nil {
+		o.Progress(w.out.Events)
+	}
+	records := w.records
+	w.records = nil
+	w.out.Records += int64(len(records))
+	return o.Send(ctx, records)
+}
+
+// warmBatchBytes is the size of a batch of histories.
+const warmBatchBytes = 2 << 20
+
+// sendHistories sends what was collected, once all events have been read.
+func (w *warming) sendHistories(ctx context.Context, o *WarmOptions) error {
+	size := 0
+	err := w.histories.each(func(entity string, record []byte) error {
+		w.records = append(w.records, sim.Record{Topic: topology.Observations, Key: entity, Value: record})
+		size += len(record)
+		if size < warmBatchBytes {
+			return nil
+		}
+		size = 0
+		return errors.Join(ctx.Err(), w.flush(ctx, o))
+	})
+	if err != nil {
+		return err
+	}
+	return w.flush(ctx, o)
 }
 
 func (w *warming) Process(_ logic.Input, r *logic.Record) error {
@@ -185,8 +220,12 @@ func (w *warming) take(key string, observations []byte) error {
 		body = o.Append(body)
 		w.out.Observations++
 	}
-	if len(body) > 0 {
+	switch {
+	case len(body) == 0:
+	case key == rule.ShopEntity: // its detector keeps ids, and expects the order of time
 		w.records = append(w.records, sim.Record{Topic: topology.Observations, Key: key, Value: body})
+	default:
+		w.histories.add(key, body)
 	}
 	return nil
 }

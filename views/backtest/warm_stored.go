@@ -42,17 +42,15 @@ type StoredOrders struct {
 func WarmStored(ctx context.Context, o WarmOptions, from StoredOrders) (_ *Warmed, newest event.UnixMilli, err error) {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
-	w := &warming{series: o.Series, after: o.After, out: &Warmed{}}
+	w := newWarming(&o)
+	defer w.histories.close()
 	var flushedAt int64
 	flush := func() {
 		flushedAt = w.out.Events
-		if o.Progress != nil {
-			o.Progress(w.out.Events)
+		if err == nil {
+			err = w.flush(ctx, &o)
 		}
-		if w.out.Records += int64(len(w.records)); err == nil {
-			err = o.Send(ctx, w.records)
-		}
-		if w.records = nil; err != nil {
+		if err != nil {
 			stop()
 		}
 	}
@@ -73,7 +71,7 @@ func WarmStored(ctx context.Context, o WarmOptions, from StoredOrders) (_ *Warme
 		}
 	})
 	if err = cmp.Or(err, scanErr); err == nil {
-		flush()
+		err = w.sendHistories(ctx, &o)
 	}
 	return w.out, newest, err
 }
