@@ -73,12 +73,12 @@ func checkedRefAt(record []byte, off int) (ref, error) {
 
 // leaveOutFolded takes from events that are told once more the values that buckets have: these keep no ids, and would
 // count them twice. An event that the row no longer knows is flagged as table.FlagAgain.
-func (s *scratch) leaveOutFolded(since []int64, counts *Counts) error {
+func (s *scratch) leaveOutFolded(in *Input, counts *Counts) error {
 	if !s.shape.bucketed && len(s.folds) == 0 && !s.again {
 		return nil
 	}
 	if slices.ContainsFunc(s.fresh, func(r ref) bool { return !r.fresh }) {
-		s.findStretches(since)
+		s.findStretches(in)
 	}
 	n := 0
 	for _, r := range s.fresh {
@@ -89,7 +89,7 @@ func (s *scratch) leaveOutFolded(since []int64, counts *Counts) error {
 			s.kept = s.kept[:0]
 			for i := range values {
 				id, _ := value(b, i)
-				if id != table.NewSeries && (s.isNew(id, &r) || !s.isFolded(id, &r, since)) {
+				if id != table.NewSeries && (s.isNew(id, &r) || !s.isFolded(id, &r, in)) {
 					s.kept = append(s.kept, i)
 				}
 			}
@@ -134,7 +134,7 @@ func (s *scratch) isNew(series uint32, r *ref) bool {
 
 // isFolded reports whether buckets have a value of an event that is told once more. What is read again from the log is
 // there if its series was kept when the event came, or if an earlier fill has brought it.
-func (s *scratch) isFolded(series uint32, r *ref, since []int64) bool {
+func (s *scratch) isFolded(series uint32, r *ref, in *Input) bool {
 	at := s.shape.find(series, 0)
 	if at < 0 {
 		return false
@@ -148,7 +148,7 @@ func (s *scratch) isFolded(series uint32, r *ref, since []int64) bool {
 		return false
 	}
 	_, isRepeat := stretchAt(s.stretches[at], r.at)
-	return since == nil || since[at] < r.at || isRepeat
+	return isRepeat || r.at > in.gapEnd(at)
 }
 
 func compareRefs(a, b ref) int {

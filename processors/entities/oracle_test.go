@@ -262,7 +262,8 @@ func (e *entity) send(facts ...*fact) error {
 
 func (e *entity) step(record []byte, timer bool) error {
 	before, sent := slices.Clone(e.row), slices.Clone(record)
-	e.in = Input{Key: e.key, Record: record, Watermark: event.UnixMilli(e.watermark), Since: e.in.Since, Timer: timer}
+	e.in = Input{Key: e.key, Record: record, Watermark: event.UnixMilli(e.watermark), Since: e.in.Since, Timer: timer,
+		rebuiltAt: e.in.rebuiltAt}
 	if err := step(e.judge, e.plan, e.grace, e.row, &e.in, &e.out); err != nil {
 		return err
 	}

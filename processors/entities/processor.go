@@ -101,7 +101,8 @@ func (g *processor) observe(p logic.Input, s *shard, key string, raw []byte) err
 		return g.observeShop(p, s, raw)
 	}
 	kind := kindOf(key)
-	s.in = Input{Key: key, Record: raw, Watermark: p.Watermark(), Since: s.began.since[kind]}
+	s.in = Input{Key: key, Record: raw, Watermark: p.Watermark(), Since: s.began.since[kind],
+		rebuiltAt: g.rebuilds.Of(topology.GroupEntities)}
 	row, err := p.Get(key)
 	if err != nil {
 		return err

@@ -2,6 +2,7 @@ package entities
 
 import (
 	"cmp"
+	"math"
 	"slices"
 
 	"weir/topology/rule"
@@ -19,24 +20,32 @@ type stretch struct {
 	offered     int64 // values in the record that lie in this time
 }
 
+// gapEnd returns the time up to which a series may lack events. The stream brings the later ones.
+func (in *Input) gapEnd(series int) int64 {
+	if in.Since == nil {
+		return math.MinInt64
+	}
+	return max(in.Since[series], int64(in.rebuiltAt))
+}
+
 // findStretches notes, for each series, the times at which a fill's values are repeats.
 //
 // A bucket can have gaps, if it has only the events that were late or imported while the series was warming. If the
 // record has more values for its time, the bucket is dropped, so that they replace it.
-func (s *scratch) findStretches(since []int64) {
+func (s *scratch) findStretches(in *Input) {
 	n := len(s.shape.series)
 	s.stretches = slices.Grow(s.stretches[:0], n)[:n]
 	for at := range s.stretches {
 		s.stretches[at] = s.stretches[at][:0]
 		f := s.foldOf(s.shape.series[at].id)
-		if f == nil || since == nil {
+		if f == nil {
 			continue
 		}
 
 		stretches := f.appendStretches(s.stretches[at])
 		newest := s.countOffered(&s.shape.series[at], f, stretches)
 		for _, x := range stretches {
-			if x.offered > x.count && x.last <= min(newest, since[at]) {
+			if x.offered > x.count && x.last <= min(newest, in.gapEnd(at)) {
 				f.buckets = slices.DeleteFunc(f.buckets, func(b bucket) bool { return x.has(b.first) })
 			} else {
 				s.stretches[at] = append(s.stretches[at], x)

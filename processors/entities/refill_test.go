@@ -6,6 +6,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"weir/topology/event"
 	"weir/topology/rule"
 	"weir/topology/table"
 )
@@ -43,6 +44,9 @@ func TestFillsMayStopRepeatAndOverlap(t *testing.T) {
 			e := newEntity(j, plan, time.Second)
 			e.watermark = refillFact(past-1, 0).AtMs
 			e.in.Since = []int64{e.watermark}
+			if rapid.Bool().Draw(t, "rebuilt?") { // such a table calls its series complete
+				e.in.Since, e.in.rebuiltAt = []int64{0}, event.UnixMilli(e.watermark)
+			}
 			send := func(facts ...*fact) {
 				if err := e.send(facts...); err != nil {
 					t.Fatal(err)

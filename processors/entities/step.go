@@ -19,6 +19,8 @@ type Input struct {
 	Watermark event.UnixMilli // 0 = not known yet
 	Since     []int64         // by index in Plan.Series: event time in ms since when it is kept; nil: all are complete
 	Timer     bool            // the row's due time has passed; there is no record
+
+	rebuiltAt event.UnixMilli // when the table was rebuilt, if it was; it lacks earlier events, whatever Since says
 }
 
 // Counts is what a step adds to the group's counters, which say what they mean.
@@ -144,7 +146,7 @@ func advance(j judge, row []byte, in *Input, out *Output) error {
 		if err := s.take(j, in.Record, wm, &out.Counts); err != nil {
 			return err
 		}
-		if err := s.leaveOutFolded(in.Since, &out.Counts); err != nil {
+		if err := s.leaveOutFolded(in, &out.Counts); err != nil {
 			return err
 		}
 		if !s.insert(wm, &out.Counts) {
