@@ -6,7 +6,41 @@ import { drawn } from './pages.mjs'
 
 const texts = selector => `[...document.querySelectorAll(${JSON.stringify(selector)})].map(e => e.textContent).join(' ')`
 
+const LABELS = {
+  'distinct(card.fingerprint of payment.failed by ip where payment.refused and terms.origin == "checkout", 10m)':
+    'Cards of failed payments in 10 min | payment refused and at checkout',
+  'distinct(order of payment.failed by ip where not known(card), 1h)':
+    'Orders with failed payments in 1 h | card unknown',
+  'count(order.created by ip where customer_age < 1d, 1h)': 'Orders in 1 h | account age under 1d',
+  'distinct(address of order.created by ip where coupon == "a_b < c", 3h)':
+    'Shipping addresses of orders in 3 h | coupon is "a_b < c"',
+  'distinct(device of payment.attempted by ip, 10m, previous)': 'Devices of payment attempts in 10 min | ',
+  'mean(approx(amount, "EUR") of payment.failed by ip, 10m)': 'Mean of amount in EUR of failed payments in 10 min | ',
+  'last(customer of order.labelled_fraud by card, 90d)': 'Last customer of fraudulent orders in 90 d | ',
+  'sum(total of order.created by customer, 1d)': 'Total of orders in 1 d | ',
+}
+
 export function links(at) {
+  test('links: each value of an entity has its own label, and the whole shop has a page', async () => {
+    const { browser, shop } = at()
+    const page = await open(browser, shop.url + '/entities/whole-shop/payments')
+    await shows(page, 'the whole shop', texts('h1, .state b'), 'All payments No surge on record')
+    const labels = of => page.evaluate(async all => {
+      const { labelOf, withoutTwins } = await import('/pages/entity/labels.js')
+      return withoutTwins(all).map(x => Object.values(labelOf(x.text)).join(' | '))
+    }, of)
+    assert.deepEqual(await labels(Object.keys(LABELS).map(text => ({ text }))), Object.values(LABELS))
+
+    const [{ entity }] = (await shop.get('/v1/alerts?rule=card_testing_ip')).alerts
+    const { uses } = await shop.get(`/v1/entities/${entity.replace(':', '/')}/links`)
+    const kinds = new Map([...uses.map(u => u.entity), entity].map(e => [e.split(':')[0], e]))
+    for (const one of kinds.values()) {
+      const all = await labels((await shop.get('/v1/entities/' + one.replace(':', '/'))).features)
+      assert.deepEqual(all.filter((label, i) => all.indexOf(label) < i), [], 'repeated labels of ' + one)
+    }
+    await close(page)
+  })
+
   test('links: evidence leads to a card, its people and their case', async () => {
     const { browser, shop } = at()
     const [{ id }] = (await shop.get('/v1/alerts?rule=card_testing_ip')).alerts

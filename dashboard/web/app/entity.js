@@ -7,11 +7,12 @@ import { query, useLive } from '../api.js'
 import { present } from '../store.js'
 import { route, to } from '../router.js'
 import { Cases } from '../pages/entity/cases.js'
+import { labelOf, withoutTwins } from '../pages/entity/labels.js'
 import { Neighbors, Orders, linksPath } from '../pages/entity/links.js'
 import { ListActions } from '../ui/listed.js'
 import { MatchTable } from '../ui/matches.js'
 import * as f from '../format.js'
-import { eventWord, kindIcon, kindNoun, kindWord, plural, reading, readingWords, sentence, short } from '../say.js'
+import { eventWord, kindIcon, kindNoun, kindWord, plural } from '../say.js'
 import { shopName } from '../ui/known.js'
 import { AdminLink, OrderName } from '../ui/named.js'
 
@@ -23,6 +24,7 @@ export function Entity() {
   const hasOnlyOrders = answer.error?.status === 404 && links?.orders_total > 0
   const isLooking = answer.error?.status === 404 && hasLinks && !links && !linked.error
   const own = hasOnlyOrders ? { data: UNTRACKED } : isLooking ? {} : answer, e = own.data
+  if (kind === 'whole-shop') return html`<${WholeShop} answer=${answer} />`
   const key = links?.entity ?? e?.entity ?? kind + ':' + id, alerts = e && allAlerts(e, links)
   return html`<main class="main" id="main" tabindex="-1">
     <div class="head"><${Icon} name=${kindIcon(kind)} size="20" /><h1 class="ell" title=${id}>${e?.name || shopName(kind + ':' + id) || id}</h1>
@@ -41,6 +43,15 @@ export function Entity() {
         <div class="c4 col gap">${links && html`<${Neighbors} kind=${kind} links=${links} />`}
           ${e.features.length > 0 && html`<${Features} e=${e} />`}</div></div>`}<//></main>`
 }
+
+/** Rules about surges have all payments as their entity. It has no orders, people or values of its own. */
+const WholeShop = ({ answer, answer: { data: e } }) => html`<main class="main" id="main" tabindex="-1">
+  <div class="head"><h1>All payments</h1>
+    <p>weir watches the whole shop for surges of declined payments, as in card testing</p></div>
+  <${Asked} of=${answer.error?.status === 404 ? { data: true } : answer} height=${240}>${e?.alerts.length > 0
+    ? html`<div class="col gap"><${Cases} entity=${e.entity} /><${Alerts} list=${e.alerts} entity=${e.entity} /></div>`
+    : html`<section class="panel"><${State} icon="check" title="No surge on record" height=${240}>
+        A surge appears here, and as a case in the <a class="link" href="/inbox">Inbox</a>.<//></section>`}<//></main>`
 
 const UNTRACKED = { score: 0, alerts: [], events: [], features: [] }
 
@@ -84,13 +95,15 @@ const Events = ({ list }) => html`<section class="panel" aria-labelledby="p-even
 
 const shown = x => x.value == null ? '–' : x.type === 'money' ? f.exact(x.value) : x.type === 'duration' ? f.durationText(x.value) : x.type === 'time' ? f.moment(Date.parse(x.value)) : x.type === 'number' ? f.number(x.value, 2) : String(x.value)
 function Features({ e }) {
-  const [all, showAll] = useState(false), telling = e.features.filter(x => x.value != null && x.entries > 0), quiet = e.features.length - telling.length
+  const [all, showAll] = useState(false), features = withoutTwins(e.features)
+  const telling = features.filter(x => x.value != null && x.entries > 0), quiet = features.length - telling.length
   return html`<${Panel} id="p-features" title="Values used by rules" what=${e.at ? `at ${f.moment(Date.parse(e.at))} ${f.zoneWord()}` : ''}>
-  <ul class="wins feats">${(all ? e.features : telling).map(x => { const r = reading(x.text), words = r ? readingWords(r) : x.text
+  <ul class="wins feats">${(all ? features : telling).map(x => { const { name, condition } = labelOf(x.text)
     return html`<li key=${x.text} title=${x.text}><div class="row">
-        <span>${sentence(r?.agg === 'sum' && r.value === 'total' ? 'total ' + words : words)}</span><span class="sp"></span>
+        <span>${name}</span><span class="sp"></span>
         <b class="b nw">${shown(x)}</b></div>
-        <div class="sm muted">${x.value == null ? 'not known yet' : plural(x.entries, 'event')}${x.exact ? '' : `, window accurate to ${f.durationText(x.step_seconds)}`}</div></li>` })}</ul>
+        <div class="sm muted">${x.value == null ? 'not known yet' : plural(x.entries, 'event')}${x.exact ? '' : `, window accurate to ${f.durationText(x.step_seconds)}`}</div>
+        ${condition && html`<div class="sm muted">Only if ${condition}</div>`}</li>` })}</ul>
   ${quiet > 0 && html`<button class="btn ghost s more" aria-expanded=${all} onClick=${() => showAll(!all)}>
       <${Icon} name=${all ? 'up' : 'down'} size="12" />${all ? 'Show fewer' : `Show ${quiet} more without events`}</button>`}<//>`
 }

@@ -194,7 +194,7 @@ function Neighbor({ n }: { n: api.LinkedEntity }) {
         n.alerts > 0 && <Pill of={['', plural(n.alerts, 'match', 'matches')]} />
       )}
       <span class="sm muted">
-        {kindWord(kind)} · {orders}
+        {kind === 'address' ? 'Shipping address' : kindWord(kind)} · {orders}
         {shared.length > 0 && ` with the same ${shared.join(', ')}`}
       </span>
     </li>
