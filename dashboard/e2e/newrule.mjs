@@ -96,8 +96,17 @@ export function newRule(at) {
     await shows(page, 'the preview', status, 'Up to date')
     await shows(page, 'the case’s orders', text('.preview-case'), /^It matches [1-9]\d* of the case’s \d+ orders/)
     await shows(page, 'what it adds', text('.preview-adds'),
-      /^It adds (nothing to|[1-9]\d* orders? .* to the cases of) your live rules/)
-    assert.doesNotMatch(await page.evaluate(text('.preview-adds.caught')) ?? '', /nothing|none of them/, 'it is green')
+      /^It adds [1-9]\d* orders? .* to the cases of your live rules|^The orders .* It may add others/)
+    const claims = await page.evaluate(async () => {
+      const { nothingAdded } = await import('/pages/rules/adds.js')
+      const whole = { days: 14 }, step = { without_order: 0 }
+      return [[whole, step], [whole, step, true], [{ days: 14, warm_from: '2026-03-02T00:00:00Z' }, step],
+        [whole, { without_order: 2 }], [{ days: 2 }, step]].map(of => nothingAdded(...of).replace(/.*because |:.*/, ''))
+    })
+    assert.deepEqual(claims, ['It adds nothing to your live rules in this period', 'the backtest stopped early.',
+      'the stored events don’t cover its window.', 'its matches without an order can’t be compared.',
+      'there are only 2 d of orders to test it on.'])
+    assert.doesNotMatch(await page.evaluate(text('.preview-adds.caught')) ?? '', /nothing|may add|none of them/, 'it is green')
     assert.deepEqual(await accessible(page, 'New rule'), [], 'axe')
     const halves = await page.$$eval('.curve span', all => all.map(half => ({ n: +half.textContent.replaceAll(',', ''),
       px: [...half.children].reduce((sum, bar) => sum + parseFloat(bar.style.height), 0) })).filter(half => half.n))

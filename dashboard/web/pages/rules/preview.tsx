@@ -7,6 +7,7 @@ import { sentenceOf } from '../../parts.js'
 import { to } from '../../router.js'
 import { plural } from '../../say.js'
 import { OrderName } from '../../ui/named.js'
+import { nothingAdded } from './adds.js'
 import { inWords } from './phrases.js'
 import type { Sweep } from './sweep.js'
 
@@ -98,7 +99,7 @@ function Results({
           {step.added.orders
             ? `It adds ${plural(step.added.orders, 'order')} (${worth(step.added)}) to the cases of your live rules` +
               `, ${step.new_fraud ? number(step.new_fraud) : 'none'} of them known as fraud.`
-            : 'It adds nothing to your live rules: every order that it matches is already in a case.'}
+            : nothingAdded(r, step, !!sweep.partial)}
         </p>
       )}
       {hasCase && (
