@@ -14,37 +14,23 @@ import (
 	"weir/topology"
 	"weir/topology/event"
 	"weir/views/api"
-	"weir/views/deadletter"
 	"weir/views/live"
 )
 
-// machinery is an installation of three instances, of which one takes partitions of group entities over, and its dead letters.
+// machinery is an installation of three instances, of which one takes partitions of group entities over.
 type machinery struct {
 	mu      sync.Mutex
 	settled bool
 	fails   error
 	graph   topology.Graph
-	letters []*deadletter.Letter
-	ordered []*deadletter.Order
 }
 
 func openMachinery() *machinery {
-	m := &machinery{graph: topology.Describe(topology.Names{}, nil, false)}
-	for i, reason := range []event.Reason{event.ReasonBadMoney, event.ReasonFuture, event.ReasonBadMoney, event.ReasonMissingField} {
-		l := &deadletter.Letter{ID: fmt.Sprintf("%d@%d", i, 7+i), At: time.Now().Add(-time.Duration(i) * time.Minute), Reason: reason,
-			Detail: `amount: "19.995" has more decimals than EUR, which has 2`, Place: deadletter.Position{Topic: "payments", Partition: 2, Offset: int64(184377102 + i)},
-			Key: deadletter.Bytes{Text: "o-1", Size: 3}, Value: deadletter.Bytes{Text: `{"id":"p-1","order_id":"o-1","amount":"19.995"}`, Size: 47},
-			Headers: []deadletter.LetterHeader{}, OrderID: "o-1", WhatToDo: "Mend the producer.", Replay: deadletter.ReplayVerdict{Force: true, Why: "it would be refused again"}}
-		if reason == event.ReasonFuture {
-			l.Replay = deadletter.ReplayVerdict{Can: true}
-		}
-		m.letters = append(m.letters, l)
-	}
-	return m
+	return &machinery{graph: topology.Describe(topology.Names{}, nil, false)}
 }
 
 func (m *machinery) into(served *api.Deps, _ *live.Config) {
-	served.Status, served.Letters, served.Topology = m, m, m.graph
+	served.Status, served.Topology = m, m.graph
 }
 
 func (m *machinery) change(f func()) {
@@ -110,57 +96,6 @@ func (m *machinery) Status(context.Context) (api.Status, error) {
 	return st, m.fails
 }
 
-// List implements api.DeadLetters.
-func (m *machinery) List(_ context.Context, f *deadletter.Filter, _ string, _ int) (*deadletter.Listing, error) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	l := &deadletter.Listing{Page: deadletter.Page{Letters: []*deadletter.Letter{}, Reasons: map[string]deadletter.ReasonCount{}, Topics: map[string]int{}}}
-	for _, letter := range m.letters {
-		if letter.Replayed != nil && f.Replayed == "exclude" {
-			continue
-		}
-		c := l.Reasons[string(letter.Reason)]
-		if c.Count++; letter.At.After(c.Last) {
-			c.Last = letter.At
-		}
-		if letter.Replay.Can {
-			c.Can++
-		}
-		l.Reasons[string(letter.Reason)] = c
-		l.Letters, l.Total = append(l.Letters, letter), l.Total+1
-	}
-	return l, nil
-}
-
-// Get implements api.DeadLetters.
-func (m *machinery) Get(_ context.Context, id deadletter.ID) (*deadletter.Letter, error) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	for _, l := range m.letters {
-		if l.ID == id.String() {
-			c := *l
-			return &c, nil
-		}
-	}
-	return nil, deadletter.ErrNotThere
-}
-
-// Replay implements api.DeadLetters.
-func (m *machinery) Replay(_ context.Context, o *deadletter.Order) (*deadletter.Report, error) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.ordered = append(m.ordered, o)
-	r := &deadletter.Report{Counts: map[string]int{}}
-	for _, l := range m.letters {
-		chosen := slices.Contains(o.Filter.Reasons, string(l.Reason)) || slices.ContainsFunc(o.IDs, func(id deadletter.ID) bool { return id.String() == l.ID })
-		if chosen && l.Replayed == nil && (l.Replay.Can || o.Force) {
-			l.Replayed = &deadletter.ReplayNote{At: time.Now(), Author: o.Author, Place: l.Place}
-			r.Outcomes, r.Counts[deadletter.StatusReplayed] = append(r.Outcomes, deadletter.ReplayOutcome{ID: l.ID, Status: deadletter.StatusReplayed}), r.Counts[deadletter.StatusReplayed]+1
-		}
-	}
-	return r, nil
-}
-
 const panel = `document.querySelector('[aria-labelledby=%s]')`
 
 func panelOf(id string) string { return fmt.Sprintf(panel, id) }
@@ -209,47 +144,12 @@ func TestBrowserShowsOperations(t *testing.T) {
 	}
 }
 
-func TestBrowserReplaysDeadLetters(t *testing.T) {
-	m := openMachinery()
-	db := querytest.New()
-	db.Watermark(time.Now())
-	s := serve(t, db, "127.0.0.1:0", m.into)
-	p := startBrowser(t).open(s.url+"/operations", 1280, 2000)
-	rows := `[...document.querySelectorAll('.dead tbody tr:not(.sub)')].map(r => r.querySelector('b').textContent + ' ' + r.querySelectorAll('td')[3].textContent).join('; ')`
-	p.until("reasons, newest first", rows, "Invalid amount 2; Timestamp in the future 1; Missing field 1")
-	p.click(`.dead button[aria-label="Replay 1 dead letter with reason future"]`)
-	p.until("who asks", `document.querySelector('dialog[open] h2')?.textContent`, "What’s your name?")
-	p.enter("ada")
-	p.press("Enter")
-	p.until("what became of it", `document.querySelector('.toast span')?.textContent`, "1 replayed")
-	p.until("one reason less", rows, "Invalid amount 2; Missing field 1")
-
-	p.click(`.dead tbody tr:first-child button[aria-expanded]`)
-	p.until("its letters", `String(document.querySelectorAll('.dead .sub').length)`, "2")
-	p.until("the reason in the address", `new URLSearchParams(location.search).get('reason')`, "bad_money")
-	p.click(`.dead .sub .link`)
-	p.until("one letter whole", `document.querySelector('dialog[open] .raw')?.textContent.includes('"amount": "19.995"') + ''`, "true")
-	p.until("why not", `document.querySelector('dialog[open]').textContent.includes('It would be refused again') + ''`, "true")
-	p.mustBeNamed()
-	p.eval(`[...document.querySelectorAll('dialog[open] button')].find(b => b.textContent === 'Force replay').click()`)
-	p.until("that it was replayed", `/ada replayed it/.test(document.querySelector('dialog[open]').textContent) + ''`, "true")
-	p.press("Escape")
-	p.until("the rest", rows, "Invalid amount 1; Missing field 1")
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if len(m.ordered) != 2 || m.ordered[0].Author != "ada" || m.ordered[0].Force || !m.ordered[1].Force || len(m.ordered[1].IDs) != 1 {
-		t.Errorf("%+v", m.ordered)
-	}
-	p.noErrors()
-}
-
 func TestBrowserShowsOperationsOnAPhone(t *testing.T) {
 	db := querytest.New()
 	db.Watermark(time.Now())
 	s := serve(t, db, "127.0.0.1:0", openMachinery().into)
 	p := startBrowser(t).open(s.url+"/operations?group=entities", 360, 780)
 	p.until("partitions", `String(document.querySelectorAll('.pgrid-t tbody .cell').length)`, "36")
-	p.until("dead letters", `String(document.querySelectorAll('.dead tbody tr').length)`, "3")
 	p.mustFit()
 	p.mustBeNamed()
 }
@@ -259,5 +159,5 @@ func TestBrowserShowsOperationsOfNothing(t *testing.T) {
 	s := serve(t, db, "127.0.0.1:0")
 	p := startBrowser(t).open(s.url+"/operations", 1280, 900)
 	p.until("what there is of a server alone", `[...document.querySelectorAll('.state b')].map(e => e.textContent).join('; ')`,
-		"No group is processing yet; Everything is up to date; No events yet; Live updates are off; Couldn’t load this")
+		"No group is processing yet; Everything is up to date; No events yet; Live updates are off")
 }

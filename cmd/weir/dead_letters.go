@@ -25,11 +25,21 @@ import (
 func newDeadLetters(sys system) *cobra.Command {
 	return parent(&cobra.Command{
 		Use:   "dead-letters",
-		Short: "List and replay records that weir couldn't process",
+		Short: "List, correct and replay records that weir couldn't process",
 		Long: long(`Lists the records that weir couldn't process, with the reason, and replays them once you have fixed
-the cause. These commands ask Kafka or --server, and look at the newest 5,000 dead letters.`,
+the cause. You can also correct a record, or dismiss it. These commands ask Kafka or --server, and look at the newest
+5,000 dead letters.`,
 			`Replaying twice is safe: events have ids, so none is counted twice.`),
-	}, newDeadLettersList(sys), newDeadLettersShow(sys), newDeadLettersReplay(sys))
+	}, newDeadLettersList(sys), newDeadLettersShow(sys), newDeadLettersReplay(sys), newDeadLettersCorrect(sys),
+		newDeadLettersDismiss(sys))
+}
+
+// letterStore is the dead letters, in Kafka or behind a view server.
+type letterStore interface {
+	api.DeadLetters
+	Correct(context.Context, deadletter.ID, *deadletter.LetterCorrection) (*deadletter.LetterCorrectionResult, error)
+	Dismiss(context.Context, *deadletter.Order) (*deadletter.DismissalResult, error)
+	Restore(context.Context, *deadletter.Order) (*deadletter.DismissalResult, error)
 }
 
 // deadLettersWithin bounds a command.
@@ -37,7 +47,7 @@ const deadLettersWithin = time.Minute
 
 // deadLettersCommand is a command below weir dead-letters. use is how it is called.
 func deadLettersCommand(sys system, use string, c *cobra.Command,
-	run func(ctx context.Context, a *app, letters api.DeadLetters, args []string) error) *cobra.Command {
+	run func(ctx context.Context, a *app, letters letterStore, args []string) error) *cobra.Command {
 	return below(sys, "dead-letters", use, c, func(ctx context.Context, a *app, args []string) error {
 		ctx, cancel := context.WithTimeout(ctx, deadLettersWithin)
 		defer cancel()
@@ -93,6 +103,32 @@ func (f *letterFilter) filter(most int) (*deadletter.Filter, error) {
 	return out, nil
 }
 
+// order returns the letters that a command's arguments or flags choose, once the topic has been read.
+func (f *letterFilter) order(ctx context.Context, letters letterStore, command string, ids []string,
+) (*deadletter.Order, error) {
+	chosen, err := f.filter(deadletter.MaxReplay)
+	if err != nil {
+		return nil, err
+	}
+	o := &deadletter.Order{Filter: *chosen, Limit: f.limit}
+	for _, text := range ids {
+		id, err := deadletter.ParseID(text)
+		if err != nil {
+			return nil, env.Usage(err)
+		}
+		o.IDs = append(o.IDs, id)
+	}
+	switch {
+	case len(ids) > 0 && len(f.reasons)+len(f.topics) > 0:
+		return nil, env.Usage(errors.New("pass either dead-letter ids or --reason, not both"))
+	case len(ids) == 0 && len(f.reasons) == 0:
+		return nil, env.Usage(fmt.Errorf("missing dead-letter ids or reason; usage: weir dead-letters %s --reason REASON",
+			command))
+	}
+	_, err = complete(ctx, letters, chosen, 1)
+	return o, err
+}
+
 func joined(reasons []event.Reason) string {
 	var out []string
 	for _, r := range reasons {
@@ -102,7 +138,7 @@ func joined(reasons []event.Reason) string {
 }
 
 // complete asks again while the topic is still being read.
-func complete(ctx context.Context, letters api.DeadLetters, f *deadletter.Filter, limit int,
+func complete(ctx context.Context, letters letterStore, f *deadletter.Filter, limit int,
 ) (*deadletter.Listing, error) {
 	for {
 		l, err := letters.List(ctx, f, "", limit)
@@ -131,7 +167,7 @@ func newDeadLettersList(sys system) *cobra.Command {
   weir dead-letters list --reason bad_money,json --since 24h
   weir dead-letters list --format json`,
 		Args: cobra.NoArgs,
-	}, func(ctx context.Context, a *app, letters api.DeadLetters, _ []string) error {
+	}, func(ctx context.Context, a *app, letters letterStore, _ []string) error {
 		chosen, err := f.filter(mostLetters)
 		if err != nil {
 			return err
@@ -147,7 +183,7 @@ func newDeadLettersList(sys system) *cobra.Command {
 		return a.show(l.Letters, func(w io.Writer) { printLetters(w, l) })
 	})
 	f.flags(c, listedLetters)
-	c.Flags().BoolVar(&all, "all", false, "include dead letters that were already replayed")
+	c.Flags().BoolVar(&all, "all", false, "include dead letters that were replayed, corrected or dismissed")
 	return c
 }
 
@@ -174,6 +210,10 @@ func printLetters(w io.Writer, l *deadletter.Listing) {
 
 func replayWord(m *deadletter.Letter) string {
 	switch {
+	case m.Dismissed != nil:
+		return "dismissed"
+	case m.Replayed != nil && m.Replayed.Corrected:
+		return "corrected"
 	case m.Replayed != nil:
 		return "done"
 	case m.Replay.Can:
@@ -190,7 +230,7 @@ func newDeadLettersShow(sys system) *cobra.Command {
 		Short:   "Show one dead letter in full, with suggested actions",
 		Example: "  weir dead-letters show 3@17",
 		Args:    letterIDs(use, 1, 1),
-	}, func(ctx context.Context, a *app, letters api.DeadLetters, args []string) error {
+	}, func(ctx context.Context, a *app, letters letterStore, args []string) error {
 		id, err := deadletter.ParseID(args[0])
 		if err != nil {
 			return env.Usage(err)
@@ -213,10 +253,18 @@ func newDeadLettersShow(sys system) *cobra.Command {
 		if l.ReplayOf != "" {
 			fmt.Fprintf(w, "replayed before\t%d times, as %s\n", l.Replays, l.ReplayOf)
 		}
-		if l.Replayed != nil {
-			fmt.Fprintf(w, "replayed\tby %s at %s, written to %s\n", l.Replayed.Author,
+		switch {
+		case l.Dismissed != nil:
+			fmt.Fprintf(w, "dismissed\tby %s at %s\n", env.Printable(l.Dismissed.Author),
+				l.Dismissed.At.Local().Format(time.RFC3339))
+		case l.Replayed != nil:
+			done := "replayed"
+			if l.Replayed.Corrected {
+				done = "corrected"
+			}
+			fmt.Fprintf(w, "%s\tby %s at %s, written to %s\n", done, env.Printable(l.Replayed.Author),
 				l.Replayed.At.Local().Format(time.RFC3339), l.Replayed.Place)
-		} else {
+		default:
 			fmt.Fprintf(w, "replay\t%s\n", strings.TrimSuffix(replayWord(l)+": "+env.Printable(l.Replay.Why), ": "))
 		}
 		fmt.Fprintf(w, "what to do\t%s\n", l.WhatToDo)
@@ -249,29 +297,12 @@ only.`,
   weir dead-letters replay --reason future
   weir dead-letters replay --reason bad_value --topic payments --limit 100`,
 		Args: letterIDs("replay ID…", 0, deadletter.MaxReplay),
-	}, func(ctx context.Context, a *app, letters api.DeadLetters, args []string) error {
-		chosen, err := f.filter(deadletter.MaxReplay)
+	}, func(ctx context.Context, a *app, letters letterStore, args []string) error {
+		o, err := f.order(ctx, letters, "replay", args)
 		if err != nil {
 			return err
 		}
-		o := &deadletter.Order{Filter: *chosen, Limit: f.limit, Author: a.Author(by.author), Force: force}
-		for _, text := range args {
-			id, err := deadletter.ParseID(text)
-			if err != nil {
-				return env.Usage(err)
-			}
-			o.IDs = append(o.IDs, id)
-		}
-		switch {
-		case len(args) > 0 && len(f.reasons)+len(f.topics) > 0:
-			return env.Usage(errors.New("pass either dead-letter ids or --reason, not both"))
-		case len(args) == 0 && len(f.reasons) == 0:
-			return env.Usage(errors.New("missing dead-letter ids or reason; usage: " +
-				"weir dead-letters replay --reason REASON"))
-		}
-		if _, err := complete(ctx, letters, chosen, 1); err != nil {
-			return err
-		}
+		o.Author, o.Force = a.Author(by.author), force
 		report, err := letters.Replay(ctx, o)
 		if err != nil {
 			return err

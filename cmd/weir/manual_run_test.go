@@ -56,6 +56,8 @@ var elsewhere = map[string]string{
 	"weir up --data":         "TestBackupOfUpUnderLoadResumesExactly starts the restored folder",
 	"weir up --generate 0":   "TestDashboardInABrowser sets up an empty weir",
 	"weir dead-letters show": "TestDeadLetters: the manual's id is only an example",
+
+	"weir dead-letters correct": "TestARefusedRecordIsCorrectedOnceOrDismissed: the manual's id is only an example",
 }
 
 func TestTheManualRuns(t *testing.T) {

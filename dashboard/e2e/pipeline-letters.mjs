@@ -1,1 +1,77 @@
-export function pipelineLetters() {}
+// Repairing refused records, from Home. It needs its own weir.
+import test from 'node:test'
+import assert from 'node:assert/strict'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { accessible, close, fits, openIn, profile, shows, text } from './browser.mjs'
+import { all } from './home.mjs'
+import { Shop, until } from './shop.mjs'
+
+const order = (id, more) => JSON.stringify({ id: 'e-' + id, type: 'order.created', order_id: id, currency: 'EUR',
+  time: new Date().toISOString(), total: '10.00', ...more })
+const GROUPS = all('main .panel h2')
+const VERDICT = text('#letters-verdict')
+
+export function pipelineLetters(at) {
+  test('a refused record is corrected, and others are dismissed, restored and replayed', async t => {
+    const shop = await Shop.empty()
+    const tabs = await profile(at().browser, { author: 'ana' })
+    t.after(() => Promise.all([tabs.close(), shop.close()]))
+    const markup = '<img src=x onerror=alert(1)>'
+    const soon = new Date(Date.now() + 3600e3).toISOString()
+    const file = join(shop.folder, 'refused.ndjson')
+    writeFileSync(file, [order('o-0'), order('o-1', { total: '19.995' }).replace('{', '{"n":12345678901234567890,'),
+      order('o-2', { type: markup }), order('o-3', { type: 'order.wished' }), order('o-4', { time: soon })].join('\n'))
+    await shop.run('replay', file, '--speed', 'max', '--log-level', 'error')
+    const waiting = async () => (await shop.get('/v1/dead-letters?replayed=exclude')).total
+    await until('four dead letters', async () => await waiting() === 4)
+
+    const page = await openIn(tabs, shop.url)
+    const button = (name, within = 'main') => page.locator(within).getByRole('button', { name, exact: true })
+    await page.click('.rail a[title=Inbox]')
+    await page.click('main a[href$="/pipeline/dead-letters"]')
+    await shows(page, 'the groups', GROUPS, 'Invalid amount; Timestamp in the future; Unknown event type')
+    await page.getByText(markup).waitFor()
+    await accessible(page, 'dead letters')
+
+    await button('Correct', '[aria-labelledby=p-letters-bad_money]').click()
+    await shows(page, 'the verdict', VERDICT, /^weir would refuse this: total: .*19\.995/)
+    assert.ok(await button('Send correction').isDisabled())
+    await accessible(page, 'the editor')
+    const record = await page.getByLabel('Record').inputValue()
+    assert.match(record, /\n {2}"n": 12345678901234567890,\n/)
+    await page.getByLabel('Record').fill(record.replace('19.995', '19.99').replace('"o-1"', '"o-9"'))
+    await shows(page, 'the new verdict', VERDICT, 'weir would accept this.')
+    await page.setViewportSize({ width: 390, height: 800 })
+    await fits(page, 'the editor')
+    await button('Send correction').dblclick()
+    await shows(page, 'the other groups', GROUPS, 'Timestamp in the future; Unknown event type')
+    await fits(page, 'dead letters')
+    await page.setViewportSize({ width: 1280, height: 860 })
+    await until('the corrected order', async () => (await shop.get('/v1/orders/o-9')).timeline.length === 1)
+
+    await button('Dismiss all').click()
+    await shows(page, 'what is left', GROUPS, 'Timestamp in the future')
+    await page.click('.toast button')
+    await shows(page, 'the undo', GROUPS, 'Timestamp in the future; Unknown event type')
+    await button('Dismiss all').click()
+    await shows(page, 'the notice', text('.toast span'), '2 dismissed')
+
+    await button('Handled').click()
+    await button('Open', '[aria-labelledby=p-letters-bad_money]').click()
+    await shows(page, 'the original', text('dialog[open]'), /Corrected by ana.*"total": "19\.995"/)
+    await close(page)
+
+    await shop.crash()
+    shop.settings = { WEIR_MAX_FUTURE: '2h' }
+    await shop.start()
+    const later = await openIn(tabs, shop.url + '/pipeline/dead-letters?reason=future')
+    await shows(later, 'the groups after a restart', GROUPS, 'Timestamp in the future')
+    await later.getByRole('button', { name: 'Replay 1' }).click()
+    await shows(later, 'the end', text('main .state b'), 'No dead letters waiting')
+    await until('the replayed order', () => shop.get('/v1/orders/o-4'))
+    await later.click('.rail a[title=Inbox]')
+    await shows(later, 'the Inbox', `String(/couldn’t be processed/.test(document.body.innerText))`, 'false')
+    await close(later)
+  })
+}

@@ -11,8 +11,11 @@
 //	index.go    the newest letters: filters, counts, pages (pure)
 //	reader.go   reading the topic on demand, within limits of time and memory (Kafka)
 //	replay.go   writing letters back (Kafka)
+//	correct.go  sending another record in a letter's place (Kafka)
+//	dismiss.go  taking letters off the waiting list, and back (Kafka)
+//	claim.go    keeping two senders from sending one letter (Kafka)
 //	older.go    finding letters to replay that the index has left out (Kafka)
 //	copied.go   keeping notes beside letters that were copied to other offsets (pure)
 //	spans.go    which offsets of the topic are committed (Kafka)
-//	routes.go   the feature and its routes
+//	routes.go   the feature and its routes; routes_repair.go: those that correct and dismiss
 package deadletter

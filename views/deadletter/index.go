@@ -14,7 +14,8 @@ type Filter struct {
 	Reasons  []string
 	Topics   []string // source topics
 	From, To time.Time
-	Replayed string // "exclude", "only", "" = both
+	Replayed string // "exclude" = those that are waiting, "only", "" = all
+	Handled  bool   // only those that were replayed, corrected or dismissed
 }
 
 func (f *Filter) has(l *Letter) bool {
@@ -31,7 +32,17 @@ func (f *Filter) hasTopic(l *Letter) bool {
 
 func (f *Filter) hasRest(l *Letter) bool {
 	return (f.From.IsZero() || !l.At.Before(f.From)) && (f.To.IsZero() || l.At.Before(f.To)) &&
-		(f.Replayed == "" || (f.Replayed == "only") == (l.Replayed != nil))
+		f.hasState(l)
+}
+
+func (f *Filter) hasState(l *Letter) bool {
+	switch {
+	case f.Handled && l.isWaiting():
+		return false
+	case f.Replayed == "only":
+		return l.Replayed != nil
+	}
+	return f.Replayed == "" || l.isWaiting()
 }
 
 // Page is a part of the letters that match, newest first.
@@ -78,7 +89,7 @@ func (x *index) add(letters []*Letter, notes []note) {
 	slices.SortFunc(x.letters, newer)
 	for _, n := range notes {
 		if l := x.byID[n.letter]; l != nil {
-			l.Replayed = &n.ReplayNote
+			n.applyTo(l)
 		}
 	}
 	if len(x.letters) > maxLetters {
@@ -117,7 +128,7 @@ func (x *index) page(f *Filter, cursor string, limit int) (*Page, error) {
 			if c.Count++; l.At.After(c.Last) {
 				c.Last = l.At
 			}
-			if l.Replay.Can && l.Replayed == nil {
+			if l.Replay.Can && l.isWaiting() {
 				c.Can++
 			}
 			p.Reasons[string(l.Reason)] = c

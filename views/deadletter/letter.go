@@ -29,6 +29,15 @@ const (
 	// (HeaderAuthor) and where the record stands now (event.HeaderTopic and so on).
 	HeaderLetter = "weir-letter"
 	HeaderAuthor = "weir-author"
+	// headerAction is on a note about anything but a plain replay. Earlier versions take any note for a replay.
+	headerAction = "weir-action"
+)
+
+// The values of headerAction.
+const (
+	actionCorrect = "corrected"
+	actionDismiss = "dismissed"
+	actionRestore = "restored"
 )
 
 // ID is where a letter stands on the dead-letter topic.
@@ -128,10 +137,16 @@ type Letter struct {
 	Replayed *ReplayNote    `json:"replayed" doc:"null if it hasn't been replayed"`
 	WhatToDo string         `json:"what_to_do"`
 
+	Dismissed   *DismissalNote `json:"dismissed,omitempty" doc:"set if it was dismissed instead of being sent again"`
+	Correctable bool           `json:"correctable,omitempty" doc:"a corrected record can be sent in its place"`
+
 	id         ID
 	key, value []byte // kept where the verdict changes with the clock
 	schemaIDs  []kgo.RecordHeader
 }
+
+// isWaiting reports whether nobody has replayed, corrected or dismissed the letter.
+func (l *Letter) isWaiting() bool { return l.Replayed == nil && l.Dismissed == nil }
 
 // framed returns the letter's key and value as the groups would parse them after a replay.
 func (l *Letter) framed(key, value []byte) (_, _ []byte) {
@@ -145,6 +160,8 @@ type ReplayNote struct {
 	At     time.Time `json:"at"`
 	Author string    `json:"author"`
 	Place  Position  `json:"place" doc:"position of the replayed record"`
+
+	Corrected bool `json:"corrected,omitempty" doc:"a corrected record was sent instead of the original"`
 }
 
 // How much of a letter is shown in a list, and of one alone: a letter is at most one Kafka record.
@@ -157,10 +174,23 @@ const (
 	maxDetail   = 1 << 10
 )
 
-// note is what a record says that tells of a replay.
+// note is a record that says what somebody did with a letter.
 type note struct {
 	letter ID
+	action string // see headerAction
 	ReplayNote
+}
+
+// applyTo changes a letter as the note says. Once a letter has been sent, it can't be dismissed or restored.
+func (n *note) applyTo(l *Letter) {
+	switch {
+	case n.action == actionRestore:
+		l.Dismissed = nil
+	case n.action != actionDismiss:
+		l.Replayed, l.Dismissed = &n.ReplayNote, nil
+	case l.isWaiting():
+		l.Dismissed = &DismissalNote{At: n.At, Author: n.Author}
+	}
 }
 
 // decode reads a record of the dead-letter topic: a letter, or a note; neither where it is not weir's.
@@ -180,7 +210,9 @@ func decode(r *kgo.Record, valueLimit int) (*Letter, *note) {
 	slices.SortFunc(l.Headers, func(a, b LetterHeader) int { return strings.Compare(a.Name, b.Name) })
 	place := Position{Topic: own[event.HeaderTopic], Partition: int32(number(own[event.HeaderPartition])), Offset: number(own[event.HeaderOffset])}
 	if of, err := ParseID(own[HeaderLetter]); err == nil && own[event.HeaderReason] == "" {
-		return nil, &note{of, ReplayNote{At: l.At, Author: own[HeaderAuthor], Place: place}}
+		action := own[headerAction]
+		return nil, &note{of, action,
+			ReplayNote{At: l.At, Author: own[HeaderAuthor], Place: place, Corrected: action == actionCorrect}}
 	}
 	if own[event.HeaderReason] == "" {
 		return nil, nil

@@ -15,7 +15,7 @@ import (
 // scanWithin limits how long a replay searches for dead letters that are too old to be in the index.
 const scanWithin = replayWithin / 2
 
-// oldest scans the whole topic and returns the oldest dead letters that match f and haven't been replayed, and the
+// oldest scans the whole topic and returns the oldest dead letters that match f and are waiting, and the
 // number of matches beyond the limit. A single bug can produce far more dead letters than the index holds, and all of
 // them must be replayable.
 func (r *Reader) oldest(ctx context.Context, f *Filter, limit int) (ids []ID, left int, err error) {
@@ -29,11 +29,21 @@ func (r *Reader) oldest(ctx context.Context, f *Filter, limit int) (ids []ID, le
 	for p, end := range ends {
 		all[p] = client.Span{From: starts[p], To: end}
 	}
-	refusedAt := map[ID]time.Time{}
+	refusedAt, dismissed := map[ID]time.Time{}, map[ID]time.Time{}
 	err = client.EachRecord(ctx, r.cfg.Kafka, r.cfg.Topic, all, func(rec *kgo.Record) error {
 		switch l, n := decode(rec, 0); {
-		case n != nil: // a replay note always follows its dead letter, in the same partition
+		case n != nil: // a note always follows its dead letter, in the same partition
+			at, isKnown := refusedAt[n.letter]
+			if !isKnown {
+				at, isKnown = dismissed[n.letter]
+			}
 			delete(refusedAt, n.letter)
+			delete(dismissed, n.letter)
+			if isKnown && n.action == actionDismiss {
+				dismissed[n.letter] = at
+			} else if isKnown && n.action == actionRestore {
+				refusedAt[n.letter] = at
+			}
 		case l != nil && f.has(l):
 			refusedAt[l.id] = l.At
 		}

@@ -30,6 +30,8 @@ type Config struct {
 	Deliver func(ctx context.Context, receiver string, value []byte) error
 	Logger  *slog.Logger     // nil: silent
 	Now     func() time.Time // nil: time.Now
+	// Redact, if set, removes card numbers from a corrected value before it is written to a source topic.
+	Redact func(topic string, value []byte) []byte
 }
 
 // Reader keeps the newest letters in memory, for as long as somebody asks: it looks for new ones when it is asked, at most once a
@@ -103,31 +105,43 @@ var ErrNotThere = errors.New("dead letter not found; it may have expired from th
 
 // Get reads one letter whole.
 func (r *Reader) Get(ctx context.Context, id ID) (*Letter, error) {
-	if err := r.look(ctx); err != nil { // for the note that it was replayed
-		return nil, err
+	l, _, err := r.read(ctx, id)
+	return l, err
+}
+
+// read returns one letter whole, with its record.
+func (r *Reader) read(ctx context.Context, id ID) (found *Letter, record *kgo.Record, err error) {
+	if err := r.look(ctx); err != nil { // for its notes
+		return nil, nil, err
 	}
-	var found *Letter
 	ctx, cancel := context.WithTimeout(ctx, lookWithin)
 	defer cancel()
-	err := r.pick(ctx, []ID{id}, func(rec *kgo.Record) error {
+	err = r.pick(ctx, []ID{id}, func(rec *kgo.Record) error {
 		if l, _ := decode(rec, wholeValue); l != nil {
-			l.Replay = judge(l, r.cfg.Sources, rec.Key, rec.Value)
-			found = l
+			l.Replay, l.Correctable = judge(l, r.cfg.Sources, rec.Key, rec.Value), isCorrectable(l, r.cfg.Sources)
+			found, record = l, rec
 		}
 		return nil
 	})
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	if found == nil {
-		return nil, ErrNotThere
+		return nil, nil, ErrNotThere
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if l := r.index.byID[id]; l != nil {
-		found.Replayed = l.Replayed
+		found.Replayed, found.Dismissed = l.Replayed, l.Dismissed
 	}
-	return found, nil
+	return found, record, nil
+}
+
+// markOutdated makes the next request read the topic, however soon it comes.
+func (r *Reader) markOutdated() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.outdated = true
 }
 
 // look reads what is new on the topic, unless somebody has within the last second.
@@ -140,6 +154,7 @@ func (r *Reader) look(ctx context.Context) error {
 	}
 	r.mu.Lock()
 	since, err, outdated := r.cfg.Now().Sub(r.askedAt), r.err, r.outdated
+	r.outdated = false // now, because this look may miss what is written while it runs
 	if since > dropAfter {
 		r.index, r.positions = newIndex(), map[int32]int64{}
 	}
@@ -155,7 +170,7 @@ func (r *Reader) look(ctx context.Context) error {
 	if err != nil {
 		err = fmt.Errorf("reading the dead letters: %w", client.Diagnose(r.cfg.Kafka, err))
 	}
-	r.askedAt, r.unread, r.err, r.outdated = r.cfg.Now(), unread, err, false
+	r.askedAt, r.unread, r.err = r.cfg.Now(), unread, err
 	if err == nil {
 		r.judgeAgain()
 	}
@@ -235,7 +250,7 @@ func (r *Reader) take(records []*kgo.Record) {
 		if l == nil {
 			continue
 		}
-		l.Replay = judge(l, r.cfg.Sources, rec.Key, rec.Value)
+		l.Replay, l.Correctable = judge(l, r.cfg.Sources, rec.Key, rec.Value), isCorrectable(l, r.cfg.Sources)
 		if l.Reason == event.ReasonFuture && len(rec.Value) <= listedValue && len(rec.Key) <= shownKey {
 			l.key, l.value = slices.Clone(rec.Key), slices.Clone(rec.Value)
 		}

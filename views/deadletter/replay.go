@@ -76,30 +76,29 @@ func (r *Reader) Replay(ctx context.Context, o *Order) (*Report, error) {
 		return nil, err
 	}
 	w := &writing{reader: r, order: o, outcomes: map[ID]*ReplayOutcome{}}
-	report := &Report{Counts: map[string]int{}}
-	chosen := w.choose(w.wanted(ctx, report))
+	ids, left := r.wanted(ctx, o)
+	report := &Report{Counts: map[string]int{}, Left: left}
+	chosen := w.choose(ids)
 	var err error
-	if w.cl, err = r.cfg.Kafka.Client(kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.RequiredAcks(kgo.AllISRAcks()), kgo.ProducerLinger(0),
-		kgo.MaxBufferedBytes(produceBytes), kgo.ProducerBatchMaxBytes(1_000_012)); err != nil {
+	if w.cl, err = r.producer(); err != nil {
 		return nil, err
 	}
 	defer w.cl.Close()
-	var pending []ID
-	for _, id := range chosen {
-		if w.outcomes[id].Status == StatusGone {
-			pending = append(pending, id)
-		}
+
+	claim := r.newClaim(w.cl)
+	found, err := claim.take(ctx, chosen)
+	if err == nil {
+		err = r.pick(ctx, w.unsettled(chosen, found), func(rec *kgo.Record) error { return w.take(ctx, rec) })
 	}
-	err = r.pick(ctx, pending, func(rec *kgo.Record) error { return w.take(ctx, rec) })
 	if flushErr := w.cl.Flush(ctx); err == nil {
 		err = flushErr
 	}
-	if err != nil && len(pending) > 0 {
-		w.fail(pending, client.Diagnose(r.cfg.Kafka, err))
+	if err != nil {
+		w.fail(chosen, client.Diagnose(r.cfg.Kafka, err))
 	}
-	r.mu.Lock()
-	r.outdated = true
-	r.mu.Unlock()
+	claim.end(ctx)
+	r.markOutdated()
+
 	for _, id := range chosen {
 		out := w.outcomes[id]
 		report.Outcomes = append(report.Outcomes, *out)
@@ -108,6 +107,12 @@ func (r *Reader) Replay(ctx context.Context, o *Order) (*Report, error) {
 	r.cfg.Logger.Info("dead letters replayed", "author", o.Author, "force", o.Force, "replayed",
 		report.Counts[StatusReplayed], "refused", report.Counts[StatusRefused])
 	return report, nil
+}
+
+// producer returns a client that writes to the partitions that records name. The caller closes it.
+func (r *Reader) producer() (*kgo.Client, error) {
+	return r.cfg.Kafka.Client(kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.RequiredAcks(kgo.AllISRAcks()),
+		kgo.ProducerLinger(0), kgo.MaxBufferedBytes(produceBytes), kgo.ProducerBatchMaxBytes(1_000_012))
 }
 
 // writing is one replay under way.
@@ -120,50 +125,57 @@ type writing struct {
 	outcomes map[ID]*ReplayOutcome // gone until it is found
 }
 
-// wanted returns the letters that the order names, or that its filter matches.
-func (w *writing) wanted(ctx context.Context, report *Report) (ids []ID) {
-	if len(w.order.IDs) > 0 {
-		return w.order.IDs
+// wanted returns the letters that an order names, or the waiting ones that its filter matches, and how many more match.
+func (r *Reader) wanted(ctx context.Context, o *Order) (ids []ID, left int) {
+	if len(o.IDs) > 0 {
+		return o.IDs, 0
 	}
-	r, f := w.reader, w.order.Filter
+	f := o.Filter
 	f.Replayed = "exclude"
 	r.mu.Lock()
-	letters, left := r.index.choose(&f, w.order.Limit)
+	letters, left := r.index.choose(&f, o.Limit)
 	isPartial := r.index.leftOut > 0
 	r.mu.Unlock()
 	if isPartial {
-		var err error
-		if ids, report.Left, err = r.oldest(ctx, &f, w.order.Limit); err == nil {
-			return ids
+		ids, left, err := r.oldest(ctx, &f, o.Limit)
+		if err == nil {
+			return ids, left
 		}
-		r.cfg.Logger.Warn("cannot read all dead letters; replaying from the newest ones", "error", err)
+		r.cfg.Logger.Warn("cannot read all dead letters; choosing from the newest ones", "error", err)
 	}
-	report.Left = left
 	for _, l := range letters {
 		ids = append(ids, l.id)
 	}
-	return ids
+	return ids, left
 }
 
-// choose returns each of the ids once, and settles those that were replayed before.
-func (w *writing) choose(ids []ID) []ID {
-	r := w.reader
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	var chosen []ID
+// choose returns each of the ids once.
+func (w *writing) choose(ids []ID) (chosen []ID) {
 	for _, id := range ids {
-		if w.outcomes[id] != nil {
-			continue
+		if w.outcomes[id] == nil {
+			w.outcomes[id] = &ReplayOutcome{ID: id.String(), Status: StatusGone, Why: ErrNotThere.Error()}
+			chosen = append(chosen, id)
 		}
-		out := &ReplayOutcome{ID: id.String(), Status: StatusGone, Why: ErrNotThere.Error()}
-		if l := r.index.byID[id]; l != nil && l.Replayed != nil && !w.order.Force {
-			*out = ReplayOutcome{ID: out.ID, Status: StatusAlready, Force: true, Place: &l.Replayed.Place,
-				Why: fmt.Sprintf("%s replayed it at %s", l.Replayed.Author, l.Replayed.At.Format(time.RFC3339))}
-		}
-		w.outcomes[id] = out
-		chosen = append(chosen, id)
 	}
 	return chosen
+}
+
+// unsettled settles the letters that somebody else has dealt with, or is sending, and returns the others.
+func (w *writing) unsettled(ids []ID, found map[ID]*standing) (pending []ID) {
+	for _, id := range ids {
+		switch s := found[id]; {
+		case s == nil:
+		case s.isClaimed:
+			w.settle(id, ReplayOutcome{Status: StatusAlready, Why: beingSent})
+		case s.isWaiting() || w.order.Force:
+			pending = append(pending, id)
+		case s.Replayed != nil:
+			w.settle(id, ReplayOutcome{Status: StatusAlready, Force: true, Why: s.obstacle(), Place: &s.Replayed.Place})
+		default:
+			w.settle(id, ReplayOutcome{Status: StatusRefused, Force: true, Why: s.obstacle()})
+		}
+	}
+	return pending
 }
 
 // take decides on a letter that was read, and writes it.
@@ -182,7 +194,7 @@ func (w *writing) take(ctx context.Context, rec *kgo.Record) error {
 	}
 	record := original(rec, l)
 	if w.reader.cfg.Sources[record.Topic] == nil {
-		if err := w.partitionByKey(ctx, record); err != nil {
+		if err := w.reader.partitionByKey(ctx, record); err != nil {
 			return err
 		}
 	}
@@ -196,9 +208,9 @@ func (w *writing) take(ctx context.Context, rec *kgo.Record) error {
 	return ctx.Err()
 }
 
-// partitionByKey sends a record between groups to where its row is now: the topic may have grown since it failed.
-func (w *writing) partitionByKey(ctx context.Context, record *kgo.Record) error {
-	topics, err := w.reader.cfg.Admin.ListTopics(ctx, record.Topic) // cached by the client
+// partitionByKey addresses a record to its key's partition, among those that its topic has now.
+func (r *Reader) partitionByKey(ctx context.Context, record *kgo.Record) error {
+	topics, err := r.cfg.Admin.ListTopics(ctx, record.Topic) // cached by the client
 	if err == nil {
 		err = topics.Error()
 	}
@@ -266,8 +278,7 @@ func original(rec *kgo.Record, l *Letter) *kgo.Record {
 
 // noteOf is the note beside a letter.
 func noteOf(rec *kgo.Record, id ID, place Position, author string) *kgo.Record {
-	header := func(name, value string) kgo.RecordHeader { return kgo.RecordHeader{Key: name, Value: []byte(value)} }
 	return &kgo.Record{Topic: rec.Topic, Partition: rec.Partition, Key: slices.Clone(rec.Key), Headers: []kgo.RecordHeader{
-		header(HeaderLetter, id.String()), header(HeaderAuthor, author), header(event.HeaderTopic, place.Topic),
-		header(event.HeaderPartition, strconv.Itoa(int(place.Partition))), header(event.HeaderOffset, strconv.FormatInt(place.Offset, 10))}}
+		newHeader(HeaderLetter, id.String()), newHeader(HeaderAuthor, author), newHeader(event.HeaderTopic, place.Topic),
+		newHeader(event.HeaderPartition, strconv.Itoa(int(place.Partition))), newHeader(event.HeaderOffset, strconv.FormatInt(place.Offset, 10))}}
 }

@@ -18,6 +18,7 @@ import (
 type Routes struct {
 	*route.Server
 	Letters DeadLetters // may be nil
+	Repairs *Reader     // corrects and dismisses them; may be nil
 }
 
 // Feature returns what the feature adds to a view server.
@@ -42,6 +43,7 @@ func (s *Routes) routes(r route.Router) {
 			"the weir-replay header. Records that would be rejected again are skipped unless force is set. Retrying " +
 			"is safe: each dead letter is replayed only once unless force is set, and events are deduplicated by id. " +
 			"409 means that another replay is running on this server."}, s.replayDeadLetters)
+	s.repairRoutes(r)
 }
 
 // DeadLetters reads and replays what weir could not take.
@@ -58,7 +60,8 @@ type deadLettersInput struct {
 	Topic    []string `query:"topic,explode" doc:"source topics"`
 	From     string   `query:"from" doc:"earliest rejection time: RFC 3339, or relative to the wall clock, as in now-1h" example:"now-24h"`
 	To       string   `query:"to" doc:"only records rejected before this time"`
-	Replayed string   `query:"replayed" doc:"filter for replayed dead letters: exclude or only; default both"`
+	Replayed string   `query:"replayed" doc:"exclude: those that are waiting; only: the replayed ones; default all"`
+	Handled  bool     `query:"handled" doc:"only dead letters that were replayed, corrected or dismissed"`
 	Limit    int      `query:"limit" minimum:"1" maximum:"500" default:"50"`
 	Cursor   string   `query:"cursor" maxLength:"64" doc:"value of next from the previous page"`
 }
@@ -84,6 +87,7 @@ func (s *Routes) listDeadLetters(ctx context.Context, in *deadLettersInput) (*de
 	if f.Replayed = in.Replayed; !slices.Contains([]string{"", "exclude", "only"}, in.Replayed) {
 		return nil, route.WrongField("query.replayed", "must be exclude or only; omit it for both", nil)
 	}
+	f.Handled = in.Handled
 	l, err := s.Letters.List(ctx, f, in.Cursor, in.Limit)
 	if err != nil {
 		return nil, s.deadLetterProblem(err)
@@ -132,10 +136,39 @@ type ReplayResult struct {
 type replayOutput struct{ Body ReplayResult }
 
 func (s *Routes) replayDeadLetters(ctx context.Context, in *replayInput) (*replayOutput, error) {
-	b := &in.Body
-	by := route.Author(ctx, b.Author)
+	o, err := s.orderOf(ctx, &in.Body)
+	if err != nil {
+		return nil, err
+	}
+	report, err := s.Letters.Replay(ctx, o)
+	if err != nil {
+		return nil, s.deadLetterProblem(err)
+	}
+	route.SetAuditDetail(ctx, fmt.Sprintf("%d replayed", report.Counts[StatusReplayed]))
+	out := &replayOutput{ReplayResult{Results: append([]ReplayOutcome{}, report.Outcomes...), Left: report.Left,
+		Replayed: report.Counts[StatusReplayed]}}
+	for status, n := range report.Counts {
+		if status != StatusReplayed {
+			out.Body.Refused += n
+		}
+	}
+	return out, nil
+}
+
+// authorOf returns who is signed in, or else the name in the request, which mustn't be blank.
+func authorOf(ctx context.Context, named string) (string, error) {
+	by := route.Author(ctx, named)
 	if strings.TrimSpace(by) == "" {
-		return nil, route.WrongField("body.author", "missing; pass the name of the person replaying", nil)
+		return "", route.WrongField("body.author", "missing; pass your name", nil)
+	}
+	return by, nil
+}
+
+// orderOf checks which letters a request chooses, and who asks.
+func (s *Routes) orderOf(ctx context.Context, b *ReplayBody) (*Order, error) {
+	by, err := authorOf(ctx, b.Author)
+	if err != nil {
+		return nil, err
 	}
 	o := &Order{Limit: b.Limit, Author: by, Force: b.Force}
 	if o.Limit == 0 {
@@ -160,19 +193,7 @@ func (s *Routes) replayDeadLetters(ctx context.Context, in *replayInput) (*repla
 		return nil, route.WrongField("body.reason", "missing; pass dead-letter ids or at least one reason", nil)
 	}
 	o.Filter = *f
-	report, err := s.Letters.Replay(ctx, o)
-	if err != nil {
-		return nil, s.deadLetterProblem(err)
-	}
-	route.SetAuditDetail(ctx, fmt.Sprintf("%d replayed", report.Counts[StatusReplayed]))
-	out := &replayOutput{ReplayResult{Results: append([]ReplayOutcome{}, report.Outcomes...), Left: report.Left,
-		Replayed: report.Counts[StatusReplayed]}}
-	for status, n := range report.Counts {
-		if status != StatusReplayed {
-			out.Body.Refused += n
-		}
-	}
-	return out, nil
+	return o, nil
 }
 
 func (s *Routes) deadLetterFilter(where string, reasons, topics []string, from, to string) (*Filter, error) {

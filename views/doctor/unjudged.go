@@ -16,6 +16,7 @@ import (
 	"weir/topology/engine"
 	"weir/topology/logic"
 	"weir/topology/table"
+	"weir/views/deadletter"
 )
 
 const (
@@ -104,15 +105,22 @@ func (c *Config) readSkips(ctx context.Context, adm *kadm.Client, name string, f
 	return err
 }
 
-// deadLetters warns if records were refused recently. No rule has seen them.
-func (c *Config) deadLetters(ctx context.Context, adm *kadm.Client) (checks []Check) {
-	since := time.Now().Add(-unjudged.Recent).UnixMilli()
-	found, _ := adm.ListOffsetsAfterMilli(ctx, since, c.Names.In(topology.DeadLetters)) // other checks report errors
-	found.Each(func(o kadm.ListedOffset) {
-		if o.Err == nil && o.Timestamp >= since {
-			checks = []Check{{"dead letters", Warning, "there are new dead letters; rules don't see refused events",
-				"run weir dead-letters list, fix the cause, and replay them"}}
-		}
-	})
-	return checks
+// deadLetters warns if records that were refused recently are still waiting. No rule has seen them.
+func (c *Config) deadLetters(ctx context.Context, adm *kadm.Client) []Check {
+	since, topic := time.Now().Add(-unjudged.Recent), c.Names.In(topology.DeadLetters)
+	found, _ := adm.ListOffsetsAfterMilli(ctx, since.UnixMilli(), topic) // other checks report errors
+	hasRecent := false
+	found.Each(func(o kadm.ListedOffset) { hasRecent = hasRecent || o.Err == nil && o.Timestamp >= since.UnixMilli() })
+	if !hasRecent {
+		return nil
+	}
+
+	// A user who may not read the topic gets the warning for any recent record.
+	waiting, err := deadletter.New(deadletter.Config{Kafka: c.Kafka, Admin: adm, Topic: topic}).
+		List(ctx, &deadletter.Filter{From: since, Replayed: "exclude"}, "", 1)
+	if err == nil && waiting.Total == 0 && waiting.Unread == 0 {
+		return nil
+	}
+	return []Check{{"dead letters", Warning, "there are new dead letters; rules don't see refused events",
+		"run weir dead-letters list, fix the cause, and replay them"}}
 }

@@ -8,7 +8,6 @@ import { route, set } from '../router.js'
 import { plural, sentence } from '../say.js'
 import { STATES, partitionsOf, perSecond, plain, records, verdictOf } from '../flow.js'
 import { Topology } from './topology.js'
-import { DeadLetters } from './letters.js'
 import { Lag } from '../pages/operations/lag.js'
 import * as f from '../format.js'
 
@@ -31,7 +30,6 @@ export function Operations() {
   <div class="grid ops-grid"><${Partitions} of=${of} group=${group} /><${Recoveries} of=${of} /></div>
   <div class="grid"><${Lag} /></div>
   <div class="grid"><${Skew} of=${of} /><${Clients} of=${of} past=${past.list} /></div>
-  <div class="grid"><${DeadLetters} /></div>
 </main>`
 }
 

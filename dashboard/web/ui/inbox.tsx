@@ -87,7 +87,7 @@ function useShared<T>(into: { value: Loaded<T> }, path: string | null, options?:
 
 /** Keeps the signals above current. It draws nothing. */
 export function InboxLoader({ status }: { status: api.Status | null }) {
-  const [page] = route.value.path
+  const [page, tab] = route.value.path
   useShared(incidentList, catalogue.value && '/v1/incidents?status=open')
   useShared(stuck, hasCases.value ? '/v1/findings' : null, { interval: 2000 })
   const isAdvised = mayAdvise.value && (page === 'inbox' || !isLarge.value)
@@ -103,12 +103,16 @@ export function InboxLoader({ status }: { status: api.Status | null }) {
     if (list && !list.partial && !hidden.value.every(holds)) setHidden(hidden.value.filter(holds))
   }, [list])
 
-  // Listing dead letters is audited, so they are only counted when their total changes, and where they are replayed.
+  // Listing dead letters is audited, so they are only followed where they are repaired. Elsewhere, they are counted
+  // when their total changes, and on each new page while some are waiting, because a colleague may have handled them.
   const total = (hasRole('analyst') && status?.dead_letters) || 0
   const path = total ? '/v1/dead-letters?replayed=exclude&limit=1' : null
-  const counted = useAsk(page === 'operations' ? null : path, { version: total })
-  const data = useLive(page === 'operations' ? path : null).data ?? counted.data
-  useLayoutEffect(() => void (deadLetters.value = data?.total ?? 0), [data])
+  const isRepairing = page === 'pipeline' && tab === 'dead-letters'
+  const counted = useAsk(isRepairing ? null : path, { version: `${total} ${deadLetters.value ? page : ''}` })
+  const data = useLive(isRepairing ? path : null).data ?? counted.data
+  useLayoutEffect(() => {
+    if (data || !path) deadLetters.value = data?.total ?? 0 // otherwise it is still being counted
+  }, [data, path])
   return null
 }
 

@@ -19,10 +19,10 @@ import (
 	"weir/views/webhook"
 )
 
-// NewFeature returns the feature that lists and replays dead letters.
+// NewFeature returns the feature that lists, replays, corrects and dismisses dead letters.
 func NewFeature(c *core.Server) route.Feature {
 	letters := open(c.Config, c.Inputs, c.Admin, c.Logger, c.Settings)
-	return (&deadletter.Routes{Server: c.Routes, Letters: letters}).Feature()
+	return (&deadletter.Routes{Server: c.Routes, Letters: letters, Repairs: letters}).Feature()
 }
 
 // Open reads and replays the dead letters of an installation. What can be replayed is what its parsers would take now.
@@ -37,8 +37,9 @@ func Open(cfg *configs.Config, adm *kadm.Client, log *slog.Logger) (*deadletter.
 // open is Open that can also resend to the receivers in the stored settings, which may be nil.
 func open(cfg *configs.Config, inputs []configs.Input, adm *kadm.Client, log *slog.Logger,
 	stored *settings.Service) *deadletter.Reader {
-	sources := map[string]deadletter.Check{}
+	sources, parsers := map[string]deadletter.Check{}, map[string]*event.Parser{}
 	for _, in := range inputs {
+		parsers[in.Topic] = in.Parser
 		in.Rekeyed = in.Rekeyed || cfg.AnyKeys && in.Intake != configs.IntakeNever // by group orders itself
 		sources[in.Topic] = wouldBeTaken(&in)
 	}
@@ -48,7 +49,7 @@ func open(cfg *configs.Config, inputs []configs.Input, adm *kadm.Client, log *sl
 		}
 	}
 	c := deadletter.Config{Kafka: cfg.Kafka, Admin: adm, Topic: cfg.Names().In(topology.DeadLetters), Sources: sources,
-		Logger: log}
+		Logger: log, Redact: func(topic string, value []byte) []byte { return parsers[topic].Redact(value) }}
 	if len(cfg.Webhooks) > 0 || stored != nil {
 		sender := webhook.NewSender(settings.Configured(cfg, stored), cfg.Serve.PublicURL)
 		if c.Deliver = sender.Send; stored != nil {

@@ -37,8 +37,8 @@ func (d DeadLetters) Get(ctx context.Context, id deadletter.ID) (*deadletter.Let
 	return Get[*deadletter.Letter](ctx, d.Env, fmt.Sprintf("/v1/dead-letters/%d/%d", id.Partition, id.Offset))
 }
 
-// Replay has the server replay dead letters.
-func (d DeadLetters) Replay(ctx context.Context, o *deadletter.Order) (*deadletter.Report, error) {
+// bodyOf returns the request that chooses an order's letters.
+func bodyOf(o *deadletter.Order) api.ReplayBody {
 	body := api.ReplayBody{Limit: o.Limit, Author: o.Author, Force: o.Force}
 	for _, id := range o.IDs {
 		body.IDs = append(body.IDs, id.String())
@@ -46,10 +46,37 @@ func (d DeadLetters) Replay(ctx context.Context, o *deadletter.Order) (*deadlett
 	if len(o.IDs) == 0 {
 		body.Reason, body.Topic, body.From = o.Filter.Reasons, o.Filter.Topics, TimeParam(o.Filter.From)
 	}
-	r, err := Send[api.ReplayResult](ctx, d.Env, http.MethodPost, "/v1/dead-letters/replay", body)
+	return body
+}
+
+// Replay has the server replay dead letters.
+func (d DeadLetters) Replay(ctx context.Context, o *deadletter.Order) (*deadletter.Report, error) {
+	r, err := Send[api.ReplayResult](ctx, d.Env, http.MethodPost, "/v1/dead-letters/replay", bodyOf(o))
 	return &deadletter.Report{Outcomes: r.Results, Left: r.Left,
 		Counts: map[string]int{deadletter.StatusReplayed: r.Replayed}}, err
 }
+
+// Correct has the server check a correction, and send it.
+func (d DeadLetters) Correct(ctx context.Context, id deadletter.ID, c *deadletter.LetterCorrection,
+) (*deadletter.LetterCorrectionResult, error) {
+	path := fmt.Sprintf("/v1/dead-letters/%d/%d/correct", id.Partition, id.Offset)
+	return Send[*deadletter.LetterCorrectionResult](ctx, d.Env, http.MethodPost, path, c)
+}
+
+// Dismiss has the server take dead letters off the waiting list.
+func (d DeadLetters) Dismiss(ctx context.Context, o *deadletter.Order) (*deadletter.DismissalResult, error) {
+	b := bodyOf(o)
+	return Send[*deadletter.DismissalResult](ctx, d.Env, http.MethodPost, dismissPath, deadletter.DismissalBody{
+		IDs: b.IDs, Reason: b.Reason, Topic: b.Topic, From: b.From, Limit: b.Limit, Author: b.Author})
+}
+
+// Restore has the server put dismissed dead letters back on the waiting list.
+func (d DeadLetters) Restore(ctx context.Context, o *deadletter.Order) (*deadletter.DismissalResult, error) {
+	return Send[*deadletter.DismissalResult](ctx, d.Env, http.MethodPost, dismissPath,
+		deadletter.DismissalBody{IDs: bodyOf(o).IDs, Author: o.Author, Undo: true})
+}
+
+const dismissPath = "/v1/dead-letters/dismiss"
 
 // TimeParam formats a time for a request. A zero time is an empty parameter.
 func TimeParam(t time.Time) string {

@@ -115,7 +115,7 @@ export function Rest() {
 
 /** The icon of each kind of suggestion, and the page that acts on it. Those about one rule lead to that rule. */
 const TARGETS: Record<Suggestion['kind'], string[]> = {
-  dead: ['warn', '/operations'],
+  dead: ['warn', '/pipeline/dead-letters'],
   silent: ['plug', '/coverage'],
   blind: ['eye', '/coverage'],
   warming: ['clock', '/coverage'],

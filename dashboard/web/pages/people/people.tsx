@@ -19,7 +19,7 @@ const CAN: [string, string][] = [
   ['Try a checkout’s request', 'analyst'],
   ['Read dead letters', 'analyst'],
   ['Change rules and metrics', 'admin'],
-  ['Connect topics, replay dead letters', 'admin'],
+  ['Connect topics, repair dead letters', 'admin'],
   ['Create and revoke tokens, read the audit log', 'admin'],
 ]
 const DAY_MS = 24 * 3600e3
