@@ -3,7 +3,7 @@ import test from 'node:test'
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { accessible, close, fits, openIn, profile, shows, text } from './browser.mjs'
+import { accessible, close, fits, open, openIn, profile, shows, text } from './browser.mjs'
 import { all } from './home.mjs'
 import { Shop, until } from './shop.mjs'
 
@@ -22,7 +22,11 @@ export function pipelineLetters(at) {
     const file = join(shop.folder, 'refused.ndjson')
     writeFileSync(file, [order('o-0'), order('o-1', { total: '19.995' }).replace('{', '{"n":12345678901234567890,'),
       order('o-2', { type: markup }), order('o-3', { type: 'order.wished' }), order('o-4', { time: soon })].join('\n'))
-    await shop.run('replay', file, '--speed', 'max', '--log-level', 'error')
+    // weir replay checks what it sends, so it gets settings that accept more than the shop's.
+    const lax = join(shop.folder, 'lax.yaml')
+    const mapping = { constants: { type: 'order.created' }, fields: { id: 'id', time: 'time', order_id: 'order_id' } }
+    writeFileSync(lax, JSON.stringify({ max_future: '2h', sources: [{ topic: 'orders', mapping }] }))
+    await shop.run('replay', file, '--config', lax, '--speed', 'max', '--log-level', 'error')
     const waiting = async () => (await shop.get('/v1/dead-letters?replayed=exclude')).total
     await until('four dead letters', async () => await waiting() === 4)
 
@@ -32,12 +36,12 @@ export function pipelineLetters(at) {
     await page.click('main a[href$="/pipeline/dead-letters"]')
     await shows(page, 'the groups', GROUPS, 'Invalid amount; Timestamp in the future; Unknown event type')
     await page.getByText(markup).waitFor()
-    await accessible(page, 'dead letters')
+    assert.deepEqual(await accessible(page, 'dead letters'), [])
 
     await button('Correct', '[aria-labelledby=p-letters-bad_money]').click()
     await shows(page, 'the verdict', VERDICT, /^weir would refuse this: total: .*19\.995/)
     assert.ok(await button('Send correction').isDisabled())
-    await accessible(page, 'the editor')
+    assert.deepEqual(await accessible(page, 'the editor'), [])
     const record = await page.getByLabel('Record').inputValue()
     assert.match(record, /\n {2}"n": 12345678901234567890,\n/)
     await page.getByLabel('Record').fill(record.replace('19.995', '19.99').replace('"o-1"', '"o-9"'))
@@ -65,7 +69,7 @@ export function pipelineLetters(at) {
     await shop.crash()
     shop.settings = { WEIR_MAX_FUTURE: '2h' }
     await shop.start()
-    const later = await openIn(tabs, shop.url + '/pipeline/dead-letters?reason=future')
+    const later = await open(at().browser, shop.url + '/pipeline/dead-letters?reason=future', { author: 'ana' })
     await shows(later, 'the groups after a restart', GROUPS, 'Timestamp in the future')
     await later.getByRole('button', { name: 'Replay 1' }).click()
     await shows(later, 'the end', text('main .state b'), 'No dead letters waiting')

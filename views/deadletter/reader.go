@@ -186,6 +186,10 @@ func (r *Reader) judgeAgain() {
 	}
 }
 
+// offsetsPerLetter sizes how far back a reader starts. It leaves room for commit markers, for the notes of dismissals
+// and undos, and for partitions that have more than their share.
+const offsetsPerLetter = 16
+
 // catchUp reads to the end of the topic, or as far as time allows: then it tells how many records are left.
 func (r *Reader) catchUp(ctx context.Context) (unread int64, err error) {
 	starts, ends, err := r.span(ctx)
@@ -198,7 +202,7 @@ func (r *Reader) catchUp(ctx context.Context) (unread int64, err error) {
 		return anew || id.Offset < starts[id.Partition]
 	})
 	todo := map[int32]client.Span{}
-	most := 2 * int64(maxLetters) / int64(len(ends)) // a letter and its commit marker
+	most := offsetsPerLetter * int64(maxLetters) / int64(len(ends))
 	for p, end := range ends {
 		from, known := r.positions[p]
 		if from > end {

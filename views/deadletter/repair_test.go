@@ -147,3 +147,21 @@ func TestADismissedLetterWaitsOnlyAfterAnUndo(t *testing.T) {
 	}
 	waiting("in the end", 0)
 }
+
+// Notes take up offsets too, so they could push their own letters out of what a restarted server reads.
+func TestRestoredLettersStillWaitAfterARestart(t *testing.T) {
+	p := openPost(t, taken)
+	p.create(8)
+	all := &Order{Author: "ada"}
+	var records []*kgo.Record
+	for offset := range int64(MaxReplay) {
+		records, all.IDs = append(records, refused(0, 0, badMoney, "o-1", "{}")), append(all.IDs, ID{0, offset})
+	}
+	p.send(records...)
+	_, dismissErr := p.Dismiss(t.Context(), all)
+	_, restoreErr := p.Restore(t.Context(), all)
+	l, err := New(p.cfg).List(t.Context(), &Filter{Replayed: "exclude"}, "", 1)
+	if err = errors.Join(dismissErr, restoreErr, err); err != nil || l.Total != MaxReplay {
+		t.Errorf("%+v (%v), want all of them waiting", l, err)
+	}
+}

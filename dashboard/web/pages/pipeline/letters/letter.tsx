@@ -92,7 +92,7 @@ function Original({ letter: l, onClose }: Props) {
       {!l.replayed && (
         <div class="row wrap">
           <Action run={() => (l.dismissed ? restore(ids) : dismiss({ ids }))} onClose={onClose}>
-            {l.dismissed ? 'Undo dismissal' : 'Dismiss'}
+            {l.dismissed ? 'Undo dismissal' : 'Dismiss record'}
           </Action>
           <span class="sp" />
           {!l.dismissed && (l.replay.can || l.replay.force) && (
@@ -153,7 +153,7 @@ function Editor({ letter: l, onClose }: Props) {
     act('send it', async author => {
       const result = await correct(l.id, draft, { author })
       if (result.place) tell('Corrected and sent to ' + placeOf(result.place))
-      else setDraft({ ...draft }) // the new verdict says why not
+      else tell('Nothing was sent: ' + withoutCode(result.why), { bad: true })
       return !!result.place
     })
   return (
@@ -187,7 +187,7 @@ function Editor({ letter: l, onClose }: Props) {
       <VerdictLine verdict={isReplay ? { accepted: true, of: draft } : verdict} />
       <div class="row wrap">
         <Action run={() => dismiss({ ids })} onClose={onClose}>
-          Dismiss
+          Dismiss record
         </Action>
         <span class="sp" />
         {!isEdited && verdict?.warning && l.replay.force && (

@@ -12,8 +12,8 @@ import { changes, dismiss, isBusy, replay } from './actions.js'
 import { LetterDialog } from './letter.js'
 import { detailOf, fateOf, placeOf, reasonWord, timeOf } from './words.js'
 
-/** How many letters a group shows at first, how many each click adds, and how many the server returns at most. */
-const [FEW, MORE, MOST] = [3, 25, 500]
+/** How many letters a group shows at first, how many each click adds, and how many it loads and exports. */
+const [FEW, MORE, MOST] = [3, 25, 200]
 
 function useLetters(isHandled: boolean, filter: { reason?: string; limit: number }) {
   const state = isHandled ? { handled: 'true' } : { replayed: 'exclude' }
@@ -71,9 +71,12 @@ function Empty({ isHandled, isReading }: { isHandled: boolean; isReading: boolea
   )
 }
 
+/** Ignores the second click of a double click, by which time another group may have moved under the pointer. */
+const once = (run: () => unknown) => (e: MouseEvent) => e.detail < 2 && run()
+
 function Group({ reason, count, isHandled }: { reason: string; count: api.ReasonCount; isHandled: boolean }) {
   const [limit, setLimit] = useState(route.value.params.get('reason') === reason ? MORE : FEW)
-  const { answer, list } = useLetters(isHandled, { reason, limit })
+  const { answer, list } = useLetters(isHandled, { reason, limit: MOST })
   const letters = list?.letters ?? []
   const mayChange = hasRole('admin') && !isHandled
   // Letters that arrive after the click stay, because nobody has seen them.
@@ -81,11 +84,11 @@ function Group({ reason, count, isHandled }: { reason: string; count: api.Reason
   const controls = mayChange && (
     <>
       {count.can_replay > 0 && (
-        <button class="btn s pri" aria-disabled={isBusy.value} onClick={() => replay(choice)}>
+        <button class="btn s pri" aria-disabled={isBusy.value} onClick={once(() => replay(choice))}>
           Replay {number(count.can_replay)}
         </button>
       )}
-      <button class="btn s" aria-disabled={isBusy.value} onClick={() => dismiss(choice)}>
+      <button class="btn s" aria-disabled={isBusy.value} onClick={once(() => dismiss(choice))}>
         {count.count > 1 ? 'Dismiss all' : 'Dismiss'}
       </button>
     </>
@@ -106,12 +109,12 @@ function Group({ reason, count, isHandled }: { reason: string; count: api.Reason
       <Asked of={answer} height={48}>
         {!isHandled && <Advice text={letters[0]?.what_to_do} />}
         <ul class="letters">
-          {letters.map(l => (
+          {letters.slice(0, limit).map(l => (
             <Row key={l.id} letter={l} mayChange={mayChange} />
           ))}
         </ul>
-        {count.count > limit && limit < MOST && (
-          <button class="link sm letters-more" onClick={() => setLimit(Math.min(limit + MORE, MOST))}>
+        {letters.length > limit && (
+          <button class="link sm letters-more" onClick={() => setLimit(limit + MORE)}>
             Show more
           </button>
         )}
