@@ -12,7 +12,6 @@ import (
 
 	"weir/internal/dev/testkit/querytest"
 	"weir/topology"
-	"weir/topology/event"
 	"weir/views/api"
 	"weir/views/live"
 )
