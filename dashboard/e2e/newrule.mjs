@@ -106,7 +106,8 @@ export function newRule(at) {
     assert.deepEqual(claims, ['It adds nothing to your live rules in this period', 'the backtest stopped early.',
       'the stored events don’t cover its window.', 'its matches without an order can’t be compared.',
       'there are only 2 d of orders to test it on.'])
-    assert.doesNotMatch(await page.evaluate(text('.preview-adds.caught')) ?? '', /nothing|may add|none of them/, 'it is green')
+    assert.doesNotMatch(await page.evaluate(text('.preview-adds.caught')) ?? '', /nothing|may add|none of them/,
+      'it is green')
     assert.deepEqual(await accessible(page, 'New rule'), [], 'axe')
     const halves = await page.$$eval('.curve span', all => all.map(half => ({ n: +half.textContent.replaceAll(',', ''),
       px: [...half.children].reduce((sum, bar) => sum + parseFloat(bar.style.height), 0) })).filter(half => half.n))

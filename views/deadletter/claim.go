@@ -83,7 +83,8 @@ func (c *claim) end(ctx context.Context) {
 }
 
 func (c *claim) record(partition int32, more ...kgo.RecordHeader) *kgo.Record {
-	return &kgo.Record{Topic: c.reader.cfg.Topic, Partition: partition, Headers: append(more, newHeader(headerClaim, c.token))}
+	return &kgo.Record{Topic: c.reader.cfg.Topic, Partition: partition,
+		Headers: append(more, newHeader(headerClaim, c.token))}
 }
 
 func newHeader(name, value string) kgo.RecordHeader {

@@ -280,5 +280,6 @@ func original(rec *kgo.Record, l *Letter) *kgo.Record {
 func noteOf(rec *kgo.Record, id ID, place Position, author string) *kgo.Record {
 	return &kgo.Record{Topic: rec.Topic, Partition: rec.Partition, Key: slices.Clone(rec.Key), Headers: []kgo.RecordHeader{
 		newHeader(HeaderLetter, id.String()), newHeader(HeaderAuthor, author), newHeader(event.HeaderTopic, place.Topic),
-		newHeader(event.HeaderPartition, strconv.Itoa(int(place.Partition))), newHeader(event.HeaderOffset, strconv.FormatInt(place.Offset, 10))}}
+		newHeader(event.HeaderPartition, strconv.Itoa(int(place.Partition))),
+		newHeader(event.HeaderOffset, strconv.FormatInt(place.Offset, 10))}}
 }
