@@ -45,6 +45,7 @@
 //	unimport.go    takes an import back, partition by partition
 //	rescan.go      checks stored orders against changed rules
 //	asof.go        an order as it was at an earlier event
+//	explain.go     what the step has made of one event, for view servers; pure
 //	repartition.go adapts rows that move because the table gets more partitions
 //
 // # The group

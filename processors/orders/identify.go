@@ -110,19 +110,22 @@ func isCloser(o, other *table.Order, ev *event.Event) bool {
 }
 
 // known reports whether an event has already been applied to the row, or to an earlier order with the same id.
-func known(row *table.Order, ev *event.Event, id uint64) bool {
+func known(row *table.Order, ev *event.Event, id uint64) bool { return repeated(row, ev, id) != nil }
+
+// repeated returns the stored event that makes an event known, or nil.
+func repeated(row *table.Order, ev *event.Event, id uint64) *table.Entry {
 	typedID, at := typed(id, ev.Type), int64(ev.At)
 	for _, e := range row.Entries {
 		if (e.IdHash == id || e.IdHash == typedID) && isRedelivery(row, e, ev) || e.AtMs == at && isResend(e, ev) {
-			return true
+			return e
 		}
 	}
 	for _, o := range row.Earlier {
-		if known(o, ev, id) {
-			return true
+		if e := repeated(o, ev, id); e != nil {
+			return e
 		}
 	}
-	return false
+	return nil
 }
 
 func typed(id uint64, t event.Type) uint64 { return id ^ uint64(t)*0x9e3779b97f4a7c15 }

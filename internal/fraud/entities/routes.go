@@ -175,7 +175,7 @@ func (s *Routes) entity(kind, id string) (*Entity, *table.Case, error) {
 		at := known.At.Time()
 		out.At = &at
 		for i := range known.Features {
-			out.Features = append(out.Features, featureOf(&known.Features[i]))
+			out.Features = append(out.Features, FeatureOf(&known.Features[i]))
 		}
 		for _, p := range known.Events {
 			out.Events = append(out.Events, placeOf(p))
@@ -208,7 +208,8 @@ func together(a, b query.Progress) query.Progress {
 	return a
 }
 
-func featureOf(f *views.EntityFeature) Feature {
+// FeatureOf converts a feature for a response.
+func FeatureOf(f *views.EntityFeature) Feature {
 	out := Feature{Text: f.Text, Type: f.Type, From: bodies.Instant(int64(f.From)), To: f.To.Time(), Entries: f.Entries,
 		Exact:       f.Exact,
 		StepSeconds: f.Step.Seconds(), KeptSince: bodies.Instant(int64(f.Since)), Warming: f.Since > 0 &&
