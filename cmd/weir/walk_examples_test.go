@@ -161,6 +161,13 @@ var examples = map[string]example{
 	"delete-silence": {paths: []string{"/v1/silences/unknown"}, status: http.StatusNotFound},
 	"delete-mark":    {paths: []string{"/v1/marks/unknown"}, status: http.StatusNotFound},
 
+	"tail-events": {paths: []string{"/v1/pipeline/events", "/v1/pipeline/events?q={customer}",
+		"/v1/pipeline/events?q=o-1"}},
+	"get-event-path": {paths: []string{"/v1/pipeline/events/{event}"}},
+	"look-up-key": {paths: []string{"/v1/pipeline/tables?key=o-1", "/v1/pipeline/tables?key={customer}",
+		"/v1/pipeline/tables?table=entities&key={kind}:", "/v1/pipeline/tables?table={row}",
+		"/v1/pipeline/tables?table=aliases&key=pay-1"}},
+
 	"get-dead-letter":      {paths: []string{"/v1/dead-letters/{letter}"}},
 	"replay-dead-letters":  {body: `{"reason":["bad_money"],"author":"ann"}`},
 	"correct-dead-letter":  {paths: []string{"/v1/dead-letters/{letter}/correct"}, body: `{"value":"{}","author":"ann"}`},

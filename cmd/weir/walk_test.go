@@ -411,6 +411,7 @@ func (r *running) discover(token string) discovered {
 		r.request(token, http.MethodGet, "/v1/dead-letters", "").body); m != nil {
 		known["letter"] = []string{m[1] + "/" + m[2]}
 	}
+	r.discoverPipeline(token, add)
 	return known
 }
 

@@ -10,6 +10,7 @@ import (
 	"weir/internal/files/register"
 	"weir/internal/fraud"
 	"weir/internal/operate/deadletters"
+	"weir/internal/operate/lookup"
 	"weir/internal/operate/tail"
 	"weir/internal/shops/connections"
 	"weir/internal/shops/connections/shopify"
@@ -55,6 +56,7 @@ func (s *Server) features(c *core.Server) ([]route.Feature, error) {
 		connect.NewFeature(c),
 		deadletters.NewFeature(c),
 		tail.NewFeature(c),
+		lookup.NewFeature(c),
 		names.NewFeature(c, stores.List),
 		figures.NewDefinitions(c),
 		figures.NewPromQL(c),

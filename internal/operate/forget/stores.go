@@ -52,7 +52,8 @@ var stores = []store{
 		topology/tracing views.remoteLinks views.followedRecords
 		internal/figures/facts/scan.Cache internal/figures/facts/firstpage.Cache
 		views.feeds views.LinkFeed internal/figures/questions.queryCache views/assessments.unstored views/checkout.Service
-		views/deadletter.writing views/labels.Service views/live.cork views/live.pushes`},
+		views/deadletter.writing views/labels.Service views/live.cork views/live.pushes
+		internal/operate/tail.windows`},
 	{fate: impersonal,
 		files: `topology/statefile internal/files/connect/command.go cmd/weir/access.go
 		internal/app/core/keys.go internal/app/node/protections.go internal/app/env/locate.go
