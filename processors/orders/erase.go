@@ -102,6 +102,7 @@ func hasLeftover(r *erasure.Request, o *table.Order) bool {
 
 // depersonalize removes the data that identifies who placed an order. Custom fields that metrics use can't be removed,
 // because the order's later events must count in the same series. They get the same pseudonym as that series instead.
+// For the same reason, a card's BIN stays if a metric uses it. It names a bank, and not a person.
 func depersonalize(r *erasure.Request, o *table.Order, metrics *metric.Set) {
 	o.EmailHash, o.ShippingAddressHash, o.CustomerCreatedAtMs, o.Client = erasedEmail(r, o.EmailHash), "", 0, nil
 	o.EmailDomain, o.ShippingDoorHash = "", ""
@@ -111,7 +112,11 @@ func depersonalize(r *erasure.Request, o *table.Order, metrics *metric.Set) {
 	})
 	for _, e := range o.Entries {
 		e.CustomerId, e.EmailHash = r.Name(e.CustomerId), erasedEmail(r, e.EmailHash)
+		bin := e.Card.GetBin()
 		stripEntry(e)
+		if bin != "" && metrics != nil && metrics.ReadsBIN() {
+			e.Card.Bin = bin
+		}
 		e.Attributes = slices.DeleteFunc(e.Attributes, func(a *table.Attribute) bool {
 			return rule.IsPersonalField(a.Name) && !metrics.ReadsAttribute(a.Name)
 		})

@@ -13,6 +13,14 @@ func (s *Set) ReadsAttributes() bool { return len(s.attributes) > 0 }
 // ReadsAttribute reports whether any metric uses the named custom field.
 func (s *Set) ReadsAttribute(name string) bool { return slices.Contains(s.attributes, name) }
 
+// ReadsBIN reports whether any metric uses the BIN of a payment's card.
+func (s *Set) ReadsBIN() bool {
+	return !isShadowed(binLabel) && slices.ContainsFunc(s.metrics, func(m *Metric) bool {
+		return slices.Contains(m.Labels, binLabel) || m.Of == binLabel || m.where != nil && m.where.field == binLabel ||
+			m.Session != nil && m.Session.By == binLabel
+	})
+}
+
 // Compares reports whether any metric's condition compares field with value.
 func (s *Set) Compares(field, value string) bool {
 	return slices.ContainsFunc(s.bundles, func(b *bundle) bool {

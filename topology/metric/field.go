@@ -98,9 +98,17 @@ var (
 		"dispute_reason":  func(f *Facts, _ *table.Item) string { return f.Entry.GetDisputeReason() },
 		"dispute_outcome": func(f *Facts, _ *table.Item) string { return f.Entry.GetDisputeOutcome() },
 	}
+	// cardFields are only for metrics. Fields leaves them out, so that no index of orders stores a part of a card.
+	cardFields = map[string]textField{
+		binLabel: func(f *Facts, _ *table.Item) string { return f.Entry.GetCard().GetBin() },
+	}
 	shipmentFields = map[string]textField{"carrier": origin, "on_time": onTime, "complete": complete}
 	funnelFields   = map[string]textField{"stage": func(f *Facts, _ *table.Item) string { return f.Stage }}
 )
+
+// binLabel is the BIN of the event's own card. It isn't taken from other events of the payment, because the count would
+// then depend on the order in which they arrive.
+const binLabel = "bin"
 
 func origin(f *Facts, _ *table.Item) string { return f.Entry.GetSource() }
 func reason(f *Facts, _ *table.Item) string { return f.Entry.GetReason() }
@@ -116,7 +124,7 @@ func paymentTerms(f *Facts, _ *table.Item) string {
 // eventFields are the event fields behind the labels that have another name.
 var eventFields = map[string]string{
 	"decline_reason": "decline.reason", "dispute_reason": "dispute.reason", "dispute_outcome": "dispute.outcome",
-	"payment_terms": "terms.payment", "origin": "terms.origin", "card_brand": "card.brand",
+	"payment_terms": "terms.payment", "origin": "terms.origin", "card_brand": "card.brand", binLabel: "card.bin",
 }
 
 // eventField returns the name that a label's field has in events.
@@ -162,7 +170,7 @@ func (s source) fields() []map[string]textField {
 	case s.event == event.OrderCancelled:
 		known = append(known, cancelFields)
 	case s.event.Stream() == "payments":
-		known = append(known, paymentFields)
+		known = append(known, cardFields, paymentFields)
 	case s.event.Stream() == "shipments":
 		known = append(known, shipmentFields)
 	}

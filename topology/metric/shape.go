@@ -29,7 +29,7 @@ var labelNames = []string{
 	"", "region", "country", "channel", "category", "customer_id", "coupon", "currency", "method", "decline_code", "carrier", "on_time",
 	"cancel_reason", "product_id", "seller_id", "stage", "complete",
 	"has_cost", "decline_reason", "dispute_reason", "dispute_outcome", "payment_terms", "origin", "card_brand",
-	"product", "store",
+	"product", "store", binLabel,
 }
 
 // shapeOf returns the shape of a metric with the given labels and meaning.

@@ -182,6 +182,11 @@ func (f *Filter) addMetric(m *metric.Metric, where map[string][]string, during p
 		if p.Label != "" {
 			tests = append(tests, p.Metric.Tests(map[string][]string{p.Label: {p.Value}})...)
 		}
+		for _, t := range tests {
+			if f.field(t.Name, t.Scope) == nil {
+				return wrong("metric", "%s uses %s, which orders can't be listed by", m.Name, t.Name)
+			}
+		}
 		either = append(either, clause{tests, during})
 	}
 	f.all = append(f.all, either)

@@ -27,7 +27,7 @@ var (
 func HasConstants(text string) bool {
 	for _, compared := range comparedFields {
 		for _, match := range compared.FindAllStringSubmatch(text, -1) {
-			if rule.ReadsPersonal(match[1], true) {
+			if rule.ReadsPersonal(match[1], true) || isBIN(match[1]) {
 				return true
 			}
 		}

@@ -22,11 +22,14 @@ var harmlessKinds = []string{"order", "product", "seller", rule.ShopKind}
 func IsKind(kind string) bool { return !slices.Contains(harmlessKinds, kind) }
 
 // Names reports whether a metric exposes personal data: it has customer ids as a label, or is a top list of customer
-// ids or of a personal custom field.
+// ids, of BINs or of a personal custom field.
 func Names(m *metric.Metric) bool {
 	return slices.Contains(m.Labels, "customer_id") || m.Kind == metric.Top &&
-		(m.Of == "customer_id" || isPersonalAttribute(m.Of))
+		(m.Of == "customer_id" || isBIN(m.Of) || isPersonalAttribute(m.Of))
 }
+
+// isBIN reports whether a metric's field is the card's BIN, which rules call card.bin.
+func isBIN(field string) bool { return field == "bin" && event.AttributeOf(field) == nil }
 
 // entity masks the id in a kind:id string if the kind is personal.
 func (m *Mask) entity(text string) string {
