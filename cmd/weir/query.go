@@ -49,7 +49,7 @@ var queryFlags = []struct{ name, only, help string }{
 	{"sort", "table", "for a table: sort by these `columns`; -count sorts in descending order"},
 	{"limit", "table", "for a table: maximum `number` of rows (default 1000)"},
 	{"top", "figure", "for a figure: show this `number` of the largest groups, and merge the rest"},
-	{"compare", "figure", "for a figure: compare with an earlier `period`: previous or year"},
+	{"compare", "figure", "for a figure: compare with an earlier `period`: previous, week, year or its first date"},
 	{"quantiles", "figure", "for a figure of durations: comma-separated `numbers` from 0 to 1"},
 }
 

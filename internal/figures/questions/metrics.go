@@ -92,7 +92,7 @@ type metricInput struct {
 	Where     []string `query:"where,explode" doc:"label:value filter; repeat it to match any of several values of one label, or to filter on several labels" example:"region:eu-west"`
 	Quantiles string   `query:"quantiles" doc:"for quantiles metrics: comma-separated numbers from 0 to 1" example:"0.5,0.95"`
 	Top       string   `query:"top" doc:"for top metrics: the number of entries, 1 to 100. For other metrics: how many of the largest series to return; the rest are merged into (other)"`
-	Compare   string   `query:"compare" doc:"previous adds to each point its counterpart in the preceding period of the same length, and the difference. year does the same with the year before"`
+	Compare   string   `query:"compare" doc:"previous adds to each point its counterpart in the preceding period of the same length, and the difference. week and year do the same with the week or year before, and a date with the period that starts on it"`
 	Source    string   `query:"source" enum:"auto,facts,stream" doc:"facts answers from the stored orders: any figure and field in GET /v1/facts, any window, and top up to 1000. auto uses the stream if that is exact, and otherwise the facts. Without a source, the facts answer only what the stream refuses, such as a figure, field or range that it lacks. With a source, comparisons follow the calendar and include points that fell to zero"`
 	Convert   bool     `query:"convert" doc:"adds up money of all currencies in the base currency, at each day's rate. Money without a rate is left out, and 'converted' says how much. Has no effect on other metrics"`
 	Normal    bool     `query:"normal" doc:"adds its normal range to each point, and adds the windows and series without events, including those after the watermark. Has no effect until there are 14 days of history"`
@@ -165,7 +165,7 @@ func (in *metricInput) withAuto() *metricInput {
 
 // queryStream answers a request without a source from the streaming metrics. Errors are problems.
 func (s *Routes) queryStream(ctx context.Context, in *metricInput) (*metricOutput, error) {
-	if in.Compare == figures.Year {
+	if in.Compare == figures.Year || figures.IsChosen(in.Compare) {
 		return s.queryFigure(ctx, in)
 	}
 	params := in.params()

@@ -101,12 +101,28 @@ func (s Sources) parse(req Request) (*question, error) {
 		q.period = facts.Period{From: q.windows.ceil(q.period.From), To: q.windows.ceil(q.period.To)}
 	}
 	switch {
-	case q.compare != "" && q.compare != Previous && q.compare != Year:
-		return nil, invalid("compare", "unknown value %.64q; use %s or %s", q.compare, Previous, Year)
+	case q.compare != "" && q.compare != Previous && q.compare != Year && !IsChosen(q.compare):
+		return nil, invalid("compare", "unknown value %.64q; use %s, %s, %s or a date such as 2026-11-27", q.compare,
+			Previous, Week, Year)
 	case q.compare != "" && from.Open():
 		return nil, invalid("compare", "requires from; a range without a start has no earlier period")
+	case IsChosen(q.compare):
+		return q, q.checkChosen()
 	}
 	return q, nil
+}
+
+// checkChosen refuses a comparison with a period that isn't earlier, or whose windows don't match those of the range.
+func (q *question) checkChosen() error {
+	earlier := shiftInDays(q.compare, q.period, q.zone)
+	if earlier.days <= 0 {
+		return invalid("compare", "%s isn't before the first day of the range; choose an earlier date", q.compare)
+	}
+	if start, _ := earlier.back(q.period.From); q.windows != nil && q.windows(start).From != start {
+		return invalid("compare", "the earlier period must start with a whole %s; choose another date, or window=day",
+			q.window)
+	}
+	return nil
 }
 
 // Answer answers a request from the source that it names. With Auto, that is the stream if its answer is exact, and

@@ -31,6 +31,10 @@ func TestComparisonsFollowTheCalendarAndShowWhatFellToZero(t *testing.T) {
 			"orders?compare=previous&from=2026-03-01&window=day": "03-03 1 was 1; 03-04 1 was 0; 03-10 0 was 1",
 			"orders?compare=year&from=2026-01-01&window=month":   "01-01 1; 02-01 4 was 1; 03-01 2 was 1",
 			"orders?compare=year&from=2026-03-02&window=week":    "03-02 2 was 1",
+
+			"orders?compare=week&from=2026-02-10&to=2026-02-11":                  "2 was 1",
+			"orders?compare=2026-02-10&from=2026-03-03&to=2026-03-05&window=day": "03-03 1 was 2; 03-04 1 was 0",
+			"orders?compare=2025-03-01&from=2026-02-01&to=2026-03-01":            "4 was 2",
 		})
 		s.warns(source, "orders?compare=year&from=2025-01-01&to=2026-01-01", "nothing to compare with")
 		s.warns(source, "orders?compare=year&from=2026-01-01", "earlier period is incomplete")
@@ -41,6 +45,9 @@ func TestEarlierPeriods(t *testing.T) {
 	zone := must(time.LoadLocation("Europe/Berlin"))
 	for _, c := range []struct{ compare, from, to, newest, want string }{
 		{"previous", "2026-03-01", "2026-04-01", "2026-03-31T12", "2026-02-01T00 2026-03-01T00"},
+		{"week", "2026-03-30", "2026-03-31", "2026-04-02T00", "2026-03-23T00 2026-03-24T00"},
+		{"2026-01-01", "2026-02-01", "2026-03-01", "2026-04-02T00", "2026-01-01T00 2026-02-01T00"},
+		{"2025-11-28", "2026-03-27", "2026-03-30", "2026-03-28T12", "2025-11-28T00 2025-11-29T12"},
 		{"previous", "2026-03-30", "2026-03-31", "2026-03-30T12", "2026-03-29T00 2026-03-29T12"}, // a day of 23 hours
 		{"previous", "2026-04-01", "", "2026-05-10T00", "2026-01-01T00 2026-02-10T00"},
 		{"previous", "2026-01-01", "", "2026-05-10T00", "2025-01-01T00 2025-05-10T00"},

@@ -62,6 +62,8 @@ func (c *comparison) plan() shift {
 	switch {
 	case c.window != "week":
 		return shiftFor(c.compare, c.period, c.zone)
+	case IsChosen(c.compare):
+		return shiftInDays(c.compare, c.period, c.zone)
 	case c.compare == Year:
 		return shift{days: 52 * 7, zone: c.zone}
 	}

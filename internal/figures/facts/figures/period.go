@@ -10,11 +10,18 @@ import (
 	"weir/views/query"
 )
 
-// The values of the compare parameter.
+// The values of the compare parameter. It can also be the date on which the earlier period starts.
 const (
 	Previous = "previous"
+	Week     = "week"
 	Year     = "year"
 )
+
+// IsChosen reports whether a comparison is with a week earlier or with a date. Those needn't fit the windows.
+func IsChosen(compare string) bool {
+	_, err := time.Parse(time.DateOnly, compare)
+	return err == nil || compare == Week
+}
 
 func invalid(param, format string, args ...any) error {
 	return &query.ParamError{Param: param, Detail: fmt.Sprintf(format, args...), Status: http.StatusUnprocessableEntity}
@@ -118,12 +125,29 @@ func shiftFor(compare string, p facts.Period, zone *time.Location) shift {
 	switch {
 	case compare == Year:
 		return shift{months: 12, zone: zone}
+	case IsChosen(compare):
+		date, _ := time.Parse(time.DateOnly, compare)
+		if compare == Week || date.Day() != 1 || !calendar("month", zone).fits(p) {
+			return shiftInDays(compare, p, zone)
+		}
+		return shift{months: 12*(from.Year()-date.Year()) + int(from.Month()-date.Month()), zone: zone}
 	case calendar("month", zone).fits(p):
 		return shift{months: 12*(to.Year()-from.Year()) + int(to.Month()-from.Month()), zone: zone}
 	case calendar("day", zone).fits(p):
 		return shift{days: days(p), zone: zone}
 	}
 	return shift{millis: p.To - p.From}
+}
+
+// shiftInDays returns the distance from a period's first day to the day that a chosen comparison starts on.
+func shiftInDays(compare string, p facts.Period, zone *time.Location) shift {
+	date, err := time.Parse(time.DateOnly, compare)
+	if err != nil {
+		return shift{days: 7, zone: zone}
+	}
+	year, month, day := time.UnixMilli(p.From).In(zone).Date()
+	first := time.Date(year, month, day, 0, 0, 0, 0, time.UTC)
+	return shift{days: days(facts.Period{From: date.UnixMilli(), To: first.UnixMilli()}), zone: zone}
 }
 
 // days returns the length of a period of whole days, some of which may have 23 or 25 hours.
