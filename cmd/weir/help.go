@@ -38,6 +38,7 @@ var ignoredFlags = []struct{ commands, flags string }{
 	{"rules (check|test|cost)|metrics check", "brokers|tls.*|sasl-.*|prefix|rules|schema-registry"},
 	{"(rules|metrics) (apply|diff|list|show|export|history|rollback|enable|shadow|disable|retire)", "schema-registry"},
 	{"rules (upgrade|action|tune)|model (import|list)", "schema-registry"},
+	{"metrics (add|watch)", "brokers|tls.*|sasl-.*|prefix|rules|schema-registry"},
 	{"topics acls", "ensure|replication"},
 	{"topics repartition", "ensure|cluster"},
 	{"upgrade (compare|switch|remove)", "data"},

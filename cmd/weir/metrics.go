@@ -30,6 +30,8 @@ also counts the orders that weir has already stored.`,
 			`Until the first change, weir uses metrics.file or the built-in metrics. A file with errors is
 rejected as a whole: all errors are listed, and the exit code is 2.`),
 	},
+		newMetricsAdd(sys),
+		newMetricsWatch(sys),
 		newApply(sys, rulebook.Metrics, &cobra.Command{
 			Short: "Add or update metrics from files",
 			Long: `Adds the metrics in the files, and replaces existing ones with the same name. Other metrics are

@@ -113,6 +113,8 @@ var examples = map[string]example{
 		`"comment":"<comment>","yaml":"on: order.created\nvalue: count\nwhere: customer_id == <customer_id>\n` +
 		`windows: [{every: 1h, keep: 2d}]"}`},
 	"delete-metric-definition": {paths: []string{"/v1/metric-definitions/walked?author=ann"}},
+	"preview-metric":           {body: `{"on":"payment.failed","labels":["bin"],"window":"5m:1m"}`},
+	"add-metric":               {body: `{"name":"added","on":"order.created","window":"1h","author":"ann"}`},
 	"check-metric-definitions": {body: `{"yaml":"metrics: [{name: more, on: order.created, value: count}]"}`},
 
 	"get-monitor": {paths: []string{"/v1/monitors/walked"}},

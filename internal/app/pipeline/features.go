@@ -6,6 +6,7 @@ import (
 	"weir/internal/app/loading"
 	"weir/internal/figures"
 	"weir/internal/figures/names"
+	"weir/internal/figures/windowed"
 	"weir/internal/files/connect"
 	"weir/internal/files/register"
 	"weir/internal/fraud"
@@ -59,6 +60,7 @@ func (s *Server) features(c *core.Server) ([]route.Feature, error) {
 		lookup.NewFeature(c),
 		names.NewFeature(c, stores.List),
 		figures.NewDefinitions(c),
+		windowed.NewFeature(c),
 		figures.NewPromQL(c),
 		figures.NewDigests(c, arranged, detected, cases.Queue.Cases, results),
 		fraud.NewRules(c, cases.Queue, results, detected.Leads),
