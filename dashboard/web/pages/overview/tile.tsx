@@ -65,7 +65,7 @@ export function Tile({ frame, view: asked, catalogue, note, href }: FigureProps 
     <div class="panel tile" role="group" aria-label={frame.title} aria-busy={!data}>
       <AsOf of={[loaded]} />
       <div class="k row">
-        <a class="cover ell" href={href} title={[frame.title, frame.what].filter(Boolean).join(', ')}>
+        <a class="cover" href={href} title={[frame.title, frame.what].filter(Boolean).join(', ')}>
           {frame.title}
         </a>
         {warning && (
