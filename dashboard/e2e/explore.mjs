@@ -41,8 +41,10 @@ export function explore(at) {
     assert.equal(decodeURIComponent(link), `/orders?source=facts&metric=orders&where=channel:${channel}&${HOURS}`)
     await page.click(`.metric-rows bdi:text-is("${named(channel)}")`)
     await shows(page, 'the filtered total', total, String(inChannel))
-    await choose(page, 'main > .head', 'Copy as curl, for developers')
-    const [, url] = /'(.*)'/.exec(await page.evaluate('navigator.clipboard.readText()'))
+    await choose(page, 'main > .head', 'Query or subscribe')
+    await page.click('[aria-label="Copy curl"]')
+    const [, url] = /'(.*)'/.exec(await shows(page, 'the command', 'navigator.clipboard.readText()', /^curl/))
+    await page.keyboard.press('Escape')
     const { points } = (await (await fetch(url)).json()).series[0]
     assert.equal(points.reduce((sum, p) => sum + p.count, 0), inChannel)
 

@@ -45,7 +45,7 @@ export function places(at) {
       ['/coverage', 'Fraud > Rules', '/rules?coverage=1'],
       ['/learn?upload=1', 'Fraud > Rules'],
       ['/query-api', 'Settings > For developers'],
-      ['/metric-definitions', 'Settings > For developers'],
+      ['/metric-definitions', 'Pipeline > Windowed metrics', '/pipeline/metrics'],
       ['/monitors', 'Inbox > Monitors'],
       ['/report', 'Fraud > Weekly report'],
       ['/orders?state=outstanding&risk_status=held', 'Orders > All orders'],

@@ -61,7 +61,6 @@ export function recovery(at) {
     await page.goto(shop.url + '/metric-definitions/revenue')
     await drawn(page)
     await shows(page, 'the header', chip, OLD_DATA)
-    assert.equal(await page.isVisible('.fresh'), false, 'Settings shows the state although all is well')
     await page.locator('textarea').pressSequentially('#')
     await page.waitForSelector('text=Discard')
     await page.evaluate('window.isOld = true')

@@ -54,28 +54,24 @@ export function work(at) {
     await close(page)
   })
 
-  test('a metric from an example also counts the orders of before', async () => {
+  test('a metric in YAML also counts the orders of before', async () => {
     const { browser, shop } = at(), page = await open(browser, shop.url + '/metric-definitions/revenue', { author: 'ana' })
     const values = `[...document.querySelectorAll('.metric-total > b')].map(e => e.innerText.replace(/\\s+/g, ' ')).join()`
     const revenue = await shows(page, 'the revenue', values, /^\D+[1-9]/)
     await page.goto(shop.url + '/metric-definitions/new')
-    for (const option of await page.$$('.option')) {
-      await option.click()
-      const yaml = 'metrics:\n  - ' + (await page.inputValue('textarea')).trim().replaceAll('\n', '\n    ')
-      assert.deepEqual((await shop.post('/v1/metric-definitions/check', { yaml })).problems, [], yaml)
-    }
-    await page.click('.option:has-text("Money captured by country")')
-    await shows(page, 'the metric that has it', text('.same'), /^Money captured already counts this/)
-    await page.fill('textarea', (await page.inputValue('textarea')).replace('amount', 'amout'))
+    await page.click('text=Edit as YAML')
+    await shows(page, 'the form’s YAML', `document.querySelector('textarea')?.value`, /^name: orders_per_5m/)
+    await page.fill('textarea', 'name: captured_by_country\nhelp: Money.\non: payment.captured\nvalue: sum(amout)\n' +
+      'labels: [country, currency]\n')
     await shows(page, 'the problem', text('.problems'), /^Ln 4, Col \d+ .*amout/)
     await page.fill('textarea', (await page.inputValue('textarea')).replace('amout', 'amount'))
-    await page.click('.split .chip:has-text("Method")')
+    await page.click('.split .chip:has-text("Payment method")')
     await shows(page, 'the label in the text', `document.querySelector('textarea').value.includes('labels: [country, currency, method]')`, true)
     await shows(page, 'the verdict', text('.verdict'), /^Valid/)
     await page.click('.head .pri')
     await page.keyboard.type('for the country managers')
     await page.keyboard.press('Enter')
-    await shows(page, 'its page', 'location.pathname', '/metric-definitions/captured_by_country')
+    await shows(page, 'its page', 'location.pathname', '/pipeline/metrics/captured_by_country')
     await shows(page, 'why there is it', text('.vers li'), /^v1 ?for the country managers ?ana, .*Current$/)
     await shows(page, 'the values of the metric that was there', values, revenue)
     await page.click('text=Remove…')

@@ -118,6 +118,8 @@ export function fromWall(wall) {
 }
 /** Parses a time in an address, or returns NaN. A date alone means midnight in the zone, not in UTC. */
 export const parseTime = text => /^\d{4}-\d\d-\d\d$/.test(text) ? fromWall(Date.parse(text)) : Date.parse(text ?? '')
+/** Reports whether a text is a day of the calendar, such as 2026-11-27. */
+export const isDate = text => /^\d{4}-\d\d-\d\d$/.test(text) && !!new Date(text).toJSON()?.startsWith(text)
 /** Returns the same clock time n days later. */
 export const shiftDays = (t, n) => fromWall(t + offset(t) + n * DAY)
 /** Returns the start of the day that contains t, or of the nth day after it. */

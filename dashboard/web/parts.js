@@ -29,17 +29,17 @@ const Tools = props => extras.value.PanelMenu && html`<${extras.value.PanelMenu}
  * The frame of everything, the same in all states. height: of the whole panel, which it then keeps. table: () => {name, head, rows}, what the
  * panel shows as a table (see table.js), which it can be switched to and saved as. of: the feeds that it is made of.
  * It says so if one of them is behind, or if its contents throw. Its menu starts with the items of `menu`, and
- * offers the texts of `about`.
+ * offers the texts of `about`, and the calls for developers if `call` is the path of its figure's query.
  * @param {{title: any, id: string, what?: any, choice?: any, span?: number, controls?: any, strip?: any, footer?: any, children?: any,
- *   height?: number, table?: any, of?: any[], menu?: any[], about?: unknown[]}} props
+ *   height?: number, table?: any, of?: any[], menu?: any[], about?: unknown[], call?: string | null}} props
  */
 export function Panel(props) {
   const { title, what, choice, span = 4, controls, strip, footer, children, id, height, table, of = [], menu = [],
-    about = [] } = { ...props, ...useContext(Placement) }
+    about = [], call } = { ...props, ...useContext(Placement) }
   const ready = of.every(f => f?.ready && !f.error), tabled = table && ready && isTabled(id), kept = useKeptFocus()
   const [notes, explain] = useState([]), texts = [...new Set([...about, ...notes])].filter(Boolean)
-  const tools = (table || menu.some(Boolean) || texts.length > 0) &&
-    html`<${Tools} ...${{ id, title, table, ready, menu }} about=${texts} />`
+  const tools = (table || call || menu.some(Boolean) || texts.length > 0) &&
+    html`<${Tools} ...${{ id, title, table, ready, menu, call }} about=${texts} />`
   useLayoutEffect(numberTwins, [title])
   return html`<section class=${'panel c' + span + (height ? ' fixed' : '')} aria-labelledby=${id} style=${height ? { '--h': height + 'px' } : {}}>
   <header><h2 id=${id}>${title}</h2>${choice}${what && html`<p class="ell" title=${what}>${what}</p>`}<span class="sp"></span>${controls}${tools}</header>

@@ -38,11 +38,12 @@ export function hasRange() {
 const chosen = signal('')
 /** The filters that the user last chose, as values of the parameter where. */
 export const chosenFilters = signal<string[]>([])
+const chosenComparison = signal('')
 let wereOrdersFiltered = false
 
 /**
- * Remembers the address's range and filters for other pages. Looking at the orders behind a number doesn't change them,
- * and neither does a link to a list of all orders.
+ * Remembers the address's range, comparison and filters for other pages. Looking at the orders behind a number doesn't
+ * change them, and neither does a link to a list of all orders.
  */
 export function rememberRange() {
   const { path, params } = route.value
@@ -53,6 +54,7 @@ export function rememberRange() {
   const applies = hasRange() && !(isOrders && (params.has('metric') || params.has('table')))
   if (applies && (!isOrders || search)) chosen.value = search
   if (applies && (!isOrders || where.length || wereOrdersFiltered)) chosenFilters.value = where
+  if (applies && !isOrders) chosenComparison.value = params.get('compare') ?? ''
   wereOrdersFiltered = applies && isOrders && where.length > 0
 }
 
@@ -62,5 +64,8 @@ const withSearch = (address: string, search: string) =>
 /** Adds the filters that the user last chose to an address. */
 export const withFilters = (address: string) => withSearch(address, query({ where: chosenFilters.value }))
 
-/** Adds the range and the filters that the user last chose to an address. */
-export const withRange = (address: string) => withFilters(withSearch(address, chosen.value))
+/** Adds the range, the comparison and the filters that the user last chose to an address. */
+export function withRange(address: string) {
+  const compare = address.startsWith('/orders') ? '' : chosenComparison.value
+  return withFilters(withSearch(withSearch(address, chosen.value), query({ compare })))
+}

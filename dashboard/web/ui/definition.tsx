@@ -22,7 +22,7 @@ export interface Subject {
   key: 'id' | 'name'
   /** The API path that lists the definitions. */
   list: string
-  /** The first segment of the page's URL. */
+  /** The path of the list's page, without its first slash. */
   page: string
   /** Returns the notification to show after a change. */
   changed: (now: Definition) => string
@@ -112,7 +112,7 @@ export function useDefinition(of: Subject, id: string, first: string, origin = '
       setText(seen.text)
       askBeforeLeaving(null)
       keepDraft(place, null)
-      if (fresh) go(to(of.page, target), true)
+      if (fresh) go(to(...of.page.split('/'), target), true)
       else answer.reload()
     } catch (e) {
       const { status, message, problem } = e as Error & { status: number; problem?: { problems?: api.RuleProblem[] } }

@@ -10,6 +10,7 @@ export const SALES = 'total_sales'
 
 const FIELD_TITLES = new Map(
   Object.entries({
+    bin: 'BIN',
     dispatched: 'Shipped',
     dispatched_at: 'Shipped at',
     order_id: 'Order',

@@ -4,7 +4,8 @@ import { isAwaited, shopName } from './known.js'
 
 const countries = new Intl.DisplayNames('en', { type: 'region' })
 const SPECIAL = new Map(Object.entries({ '(none)': 'Unknown', '(other)': 'Others', dispatched: 'shipped' }))
-const BLANKS = new Map(Object.entries({ coupon: 'No coupon', card_brand: 'Unknown, or no card' }))
+const NO_CARD = 'Unknown, or no card'
+const BLANKS = new Map(Object.entries({ coupon: 'No coupon', card_brand: NO_CARD, bin: NO_CARD }))
 /** Brands and abbreviations, whose capitals can't be derived from a code. */
 const SPELLINGS = 'PayPal|Apple Pay|Google Pay|iDEAL|JCB|SEPA|CVC|POS|DHL|DPD|GLS|UPS|USPS|FedEx|eBay'.split('|')
 /** WooCommerce's codes for payment methods. */

@@ -31,8 +31,8 @@ export function Api() {
         <h1>API</h1>
         <p>Everything on these pages is also available to your programs.</p>
         <span class="sp" />
-        <a class="btn s" href="/metric-definitions">
-          Metric definitions
+        <a class="btn s" href="/pipeline/metrics">
+          Windowed metrics
         </a>
         <SearchField
           small

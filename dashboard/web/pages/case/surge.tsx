@@ -24,14 +24,15 @@ function rangeOf(started: number, last: number) {
 export function Surge({ of }: { of: api.CaseDetail['case'] }) {
   const { window, from, to } = rangeOf(Date.parse(of.started), Date.parse(of.last))
   const bounds = { from: new Date(from).toISOString(), to: new Date(to).toISOString() }
-  const asked = useLive('/v1/metrics/payments_failed?' + query({ window, ...bounds, tz: zone(), normal: true }))
+  const path = '/v1/metrics/payments_failed?' + query({ window, ...bounds, tz: zone(), normal: true })
+  const asked = useLive(path)
   const points: api.Point[] = asked.data?.series[0]?.points ?? []
   // A shop may have turned the metric off.
   if (asked.error?.status === 404 || (asked.data && !points.length)) return null
   const per = window === '1m' ? 'per minute' : 'per hour'
   const what = points.some(p => p.normal) ? `${per}, against normal` : per
   return (
-    <Panel id="p-surge" title="Failed payments" what={what} span={12}>
+    <Panel id="p-surge" title="Failed payments" what={what} span={12} call={path}>
       <Asked of={asked} height={200}>
         <BandChart
           points={points}

@@ -1,21 +1,22 @@
 // What can be done with a view: share it, monitor it, and add it to a board.
+import { useState } from 'preact/hooks'
 import { at } from '../../base.js'
 import { Fragment, h } from '../../html.js'
 import { tell } from '../../notice.js'
 import { copy } from '../../parts.js'
-import { session } from '../../session.js'
 import { AlertMe } from '../../ui/metric/alertme.js'
-import { curl } from '../../ui/curl.js'
+import { CALLS, CallsDialog } from '../../ui/calls/offer.js'
 import { Menu } from '../../ui/menu.js'
 import type { Drawing } from '../../ui/metric/drawings.js'
 import { AddToBoard } from '../../ui/metric/addtoboard.js'
 import { addressWith } from '../../ui/metric/controls.js'
-import { chartPath, figuresPath, iso } from '../../ui/metric/load.js'
+import { chartPath, iso } from '../../ui/metric/load.js'
 import type { Period } from '../../ui/metric/period.js'
 import { byLabel, pinOf } from '../../ui/metric/view.js'
 import type { View } from '../../ui/metric/view.js'
 
 function Share({ view, period }: { view: View; period: Period }) {
+  const [showsCalls, showCalls] = useState(false)
   const absolute = (path: string) => location.origin + at(path)
   const put = async (what: string, text: string) => {
     if (await copy(text)) tell(what + ' copied')
@@ -29,13 +30,16 @@ function Share({ view, period }: { view: View; period: Period }) {
     step: period.step.name,
     ...(period.days === 7 && view.compare === 'previous' && { compare: 'week' }),
   }
-  const paths = [chartPath(view, period), ...(view.by.length ? [figuresPath(view, period, view.by)] : [])]
-  const commands = paths.map(path => curl(absolute(path), !!session.value?.required))
   const items = [
     { label: 'Copy link', icon: 'link', onClick: () => put('Link', absolute(addressWith(times))) },
-    { label: 'Copy as curl, for developers', icon: 'code', onClick: () => put('Command', commands.join('\n')) },
+    { label: CALLS, icon: 'code', onClick: () => showCalls(true) },
   ]
-  return <Menu label="Share" class="btn s" items={items} />
+  return (
+    <>
+      <Menu label="Share" class="btn s" items={items} />
+      {showsCalls && <CallsDialog path={chartPath(view, period)} onClose={() => showCalls(false)} />}
+    </>
+  )
 }
 
 export function Actions({ view, period, draw }: { view: View; period: Period | null; draw?: Drawing }) {

@@ -5,7 +5,7 @@ import { Asked, Panel, State } from '../../parts.js'
 import { isAboutImport, shop } from '../../shop.js'
 import { useHas } from '../../ui/has.js'
 import type { Need } from '../../ui/has.js'
-import { loadFigures, useLoaded } from '../../ui/metric/load.js'
+import { figuresPath, loadFigures, useLoaded } from '../../ui/metric/load.js'
 import { useOrdersLink } from '../../ui/metric/orders.js'
 import { Behind, Warnings } from '../../ui/notes.js'
 import type { FigureProps } from './props.js'
@@ -60,6 +60,7 @@ export function Funnel({ frame, view, catalogue, note }: FigureProps) {
       strip={<Warnings of={[note, unpaid, ...warnings.filter(w => !isAboutImport(w))]} />}
       footer={footer}
       of={[{ ready: !!period }]}
+      call={period && figuresPath({ ...view, compare: 'none' }, period, ['stage'])}
       table={table}
     >
       <Asked of={loaded}>

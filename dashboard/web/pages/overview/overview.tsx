@@ -113,7 +113,7 @@ export function Boards({ id, reports }: { id?: string; reports: Reports }) {
   )
   const unchecked = period && <Unchecked from={f.startOfDay(period.from)} to={f.startOfDay(period.to - 1, 1)} />
 
-  const against = view && view.compare !== 'none' && 'vs ' + comparisonWord(view).toLowerCase()
+  const against = view && view.compare !== 'none' && 'vs ' + comparisonWord(view).replace(/^./, c => c.toLowerCase())
   const summary = [when, ...(view?.where.map(filterWord) ?? []), against].filter(Boolean).join(' · ')
 
   if (isWall()) {

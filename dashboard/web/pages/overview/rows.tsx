@@ -7,7 +7,7 @@ import { addFilter, dropFilter, hasFilter } from '../../store.js'
 import { titleOfRow } from '../../ui/metric/axes.js'
 import { Change } from '../../ui/metric/change.js'
 import { eventsWord } from '../../ui/metric/words.js'
-import { loadFigures, useLoaded } from '../../ui/metric/load.js'
+import { figuresPath, loadFigures, useLoaded } from '../../ui/metric/load.js'
 import { useOrdersLink } from '../../ui/metric/orders.js'
 import { rank } from '../../ui/metric/ranking.js'
 import type { Row } from '../../ui/metric/ranking.js'
@@ -41,7 +41,13 @@ export function Rows({ frame, view: asked, catalogue, note }: FigureProps) {
   const coverage = coverageNote(data?.answer, eventsWord(metric.name))
   const table = () => fileOf(view, all, data!.warnings)
   return (
-    <Panel {...frame} strip={<Warnings of={[note, coverage, ...warnings]} />} of={[{ ready: !!data }]} table={table}>
+    <Panel
+      {...frame}
+      strip={<Warnings of={[note, coverage, ...warnings]} />}
+      of={[{ ready: !!data }]}
+      table={table}
+      call={data && figuresPath(view, data.period, by)}
+    >
       <Asked of={loaded}>
         {!all.length && <State icon="inbox" title="None in this range" />}
         <div class="board-whole-rows">

@@ -9,6 +9,7 @@ import { figureOf } from '../../range.js'
 import { go } from '../../router.js'
 import { metricOf, ordersAt } from '../../store.js'
 import { BandChart } from '../../ui/band.js'
+import { CallsButton } from '../../ui/calls/offer.js'
 import { exploreLink, ordersLink } from '../../links.js'
 import { titleOf } from '../../ui/figures.js'
 import { DAY, type Day, HOUR, MINUTE, earlierWord, isAdditive, iso, ordersOf, sliceName } from './figures.js'
@@ -31,7 +32,7 @@ function LastMark({ of }: { of: api.Mark[] }) {
 }
 
 /** The large chart's heading and legend. */
-function Caption(props: { title: string; href: string; children: ComponentChildren }) {
+function Caption(props: { title: string; href: string; call: string | null; children: ComponentChildren }) {
   return (
     <div class="row wrap today-caption">
       <h2>
@@ -40,6 +41,7 @@ function Caption(props: { title: string; href: string; children: ComponentChildr
         </a>
       </h2>
       <div class="legend">{props.children}</div>
+      <CallsButton path={props.call} />
     </div>
   )
 }
@@ -82,7 +84,7 @@ export function DayChart({ day, metric, ...other }: DayProps & { daysBack: numbe
   const [title, name] = [titleOf(metric) + ' through the day', earlierWord(day, other.daysBack)]
   return (
     <>
-      <Caption title={title} href={exploreLink({ metric, from: day.start, to: day.end })}>
+      <Caption title={title} href={exploreLink({ metric, from: day.start, to: day.end })} call={own.path}>
         <Key kind="own">{day.past ? 'That day' : 'Today'}</Key>
         {earlier.points.length > 0 && <Key kind="before">{name}</Key>}
       </Caption>
@@ -105,12 +107,12 @@ export function DayChart({ day, metric, ...other }: DayProps & { daysBack: numbe
 export function HourChart({ day, metric }: DayProps) {
   const hours = metricOf(metric) ? { window: '1h' } : { window: 'hour', tz: f.zone() }
   const range = { from: iso(day.start), to: iso(day.end) }
-  const { asked, answer, points } = useMetric(metric, { ...hours, ...range, normal: true })
+  const { asked, path, answer, points } = useMetric(metric, { ...hours, ...range, normal: true })
   const marks = useMarks(day.start)
   const title = titleOf(metric) + ' per hour'
   return (
     <>
-      <Caption title={title} href={exploreLink({ metric, ...range })}>
+      <Caption title={title} href={exploreLink({ metric, ...range })} call={path}>
         {points.some(p => p.normal) ? <Key kind="range">Normal</Key> : answer && 'No normal range yet'}
       </Caption>
       <Asked of={asked} height={200}>
@@ -145,7 +147,7 @@ export function IncidentChart({ incident, isLarge }: { incident: api.Incident; i
   const ofMonitor = incident.monitor ? new URLSearchParams(incident.orders) : null
   const where = ofMonitor?.has('where') ? ofMonitor.getAll('where') : undefined
   const params = { window: hourly ? '1h' : '1m', ...range, normal: true, where, source: ofMonitor && 'auto' }
-  const { asked, answer, points } = useMetric(metric, params, labels)
+  const { asked, path, answer, points } = useMetric(metric, params, labels)
   const marks = useMarks(from)
   const span = spanFor(points, since)
   // An average includes the current minute, so that a new incident shows at once.
@@ -159,7 +161,7 @@ export function IncidentChart({ incident, isLarge }: { incident: api.Incident; i
   return (
     <>
       {isLarge && (
-        <Caption title={title} href={exploreLink({ metric, where: labels, from })}>
+        <Caption title={title} href={exploreLink({ metric, where: labels, from })} call={path}>
           <span>{hourly ? 'by the hour' : span > 1 ? `rolling ${span} minutes` : 'by the minute'}</span>
           {points.some(p => p.normal) && <Key kind="range">Normal</Key>}
           <LastMark of={marks} />

@@ -6,6 +6,7 @@ import { AsOf, Asked } from '../../parts.js'
 import { go } from '../../router.js'
 import { ordersAt } from '../../store.js'
 import { BandChart } from '../../ui/band.js'
+import { CallsButton } from '../../ui/calls/offer.js'
 import { SALES, shown } from '../../ui/figures.js'
 import { isWall } from '../../ui/wall.js'
 import { IncidentChart, isCharted, useMarks } from './charts.js'
@@ -70,6 +71,7 @@ export function Days({ day, start, totals, incidents }: SalesProps & { start: nu
           />
         </Asked>
       )}
+      {!incident && <CallsButton path={daily.path} />}
       <Note of={sales} name={title} />
     </section>
   )

@@ -49,14 +49,15 @@ export function useMetric(metric: string | null, params: Record<string, unknown>
   // The metrics may no longer have the hours of the last order's day.
   const source = isStored ? 'facts' : params.source === 'auto' || lastOrder(watermark.value) ? 'auto' : ''
   const search = query({ ...params, where, convert: true, source })
-  const asked = useLive(isStored || (metric && metricOf(metric)) ? `/v1/metrics/${metric}?${search}` : null)
+  const path = isStored || (metric && metricOf(metric)) ? `/v1/metrics/${metric}?${search}` : null
+  const asked = useLive(path)
   const answer: api.Answer | null = asked.data
   const points = answer?.series[0]?.points ?? []
   const raw = points[0]?.quantiles?.['0.5'] ?? points[0]?.value
   const zero = answer && isAdditive(metric!) && !isUnpaid(answer) ? 0 : null
   const value = raw == null ? zero : Number(raw)
   const text = isUnpaid(answer) ? NONE_PAID : writer(answer)(value)
-  return { asked, answer, points, value, text, normal: points[0]?.normal }
+  return { asked, path, answer, points, value, text, normal: points[0]?.normal }
 }
 
 export type Figure = ReturnType<typeof useMetric>
@@ -117,9 +118,12 @@ export const knowsDay = (day: Day, daysBack: number) => ordersAt().first < f.sta
 /** Returns how many days back sales are compared with: a week, unless the shop is younger. */
 export const usualDaysBack = (day: Day) => (knowsDay(day, 7) ? 7 : 1)
 
-/** Names the day that is one or seven days before. */
-export const earlierWord = (day: Day, daysBack: number) =>
-  daysBack === 7 ? `${day.past ? 'Previous' : 'Last'} ${weekdayOf(day.start)}` : day.past ? 'Day before' : 'Yesterday'
+/** Names the day that is some days before. */
+export function earlierWord(day: Day, daysBack: number) {
+  if (daysBack === 1) return day.past ? 'Day before' : 'Yesterday'
+  if (daysBack === 7) return `${day.past ? 'Previous' : 'Last'} ${weekdayOf(day.start)}`
+  return f.weekday(f.startOfDay(day.start, -daysBack))
+}
 
 export const SUCCESS = 'payment_success_rate'
 

@@ -74,7 +74,9 @@ const action = (icon: string, name: string, href: string, words = ''): Item => (
 export const pageActions = () => [
   ...(hasRole('analyst') ? [action('plus', 'New rule', '/rules/new', 'create add')] : []),
   ...(hasRole('analyst') ? [action('bell', 'New monitor', '/monitors/new', 'create add alerting')] : []),
-  ...(hasRole('admin') ? [action('metric', 'New metric', '/metric-definitions/new', 'create add')] : []),
+  ...(hasRole('admin')
+    ? [action('metric', 'New metric', '/pipeline/metrics/new', 'create add window hopping tumbling count')]
+    : []),
   action('metric', 'Open the board', withRange('/overview'), 'dashboards boards panels'),
   action('tv', 'Open the wall screen', '/?wall=1', 'tv office fullscreen'),
   action('list', 'Open the block list', '/lists?list=block', 'blocked unblock'),

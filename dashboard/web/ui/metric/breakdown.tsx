@@ -11,7 +11,7 @@ import { isSequence } from './drawings.js'
 import { fileOf } from './splitfile.js'
 import { Change } from './change.js'
 import { Behind, Warnings } from '../notes.js'
-import { MAX_ROWS, loadFigures, useLoaded } from './load.js'
+import { MAX_ROWS, figuresPath, loadFigures, useLoaded } from './load.js'
 import type { Get } from './load.js'
 import { useOrdersLink } from './orders.js'
 import type { Period } from './period.js'
@@ -205,6 +205,7 @@ export function Breakdown({ view: asked, catalogue, narrow, frame, sort: chosen,
       {...frame}
       strip={<Warnings of={warnings.filter(w => w !== cut || isOpen || sort !== '-value')} />}
       of={[{ ready: !!data }]}
+      call={data && figuresPath(view, data.period, view.by)}
       table={() => fileOf(view, sorted(rows, columns, sort), warnings)}
     >
       <Asked of={loaded}>

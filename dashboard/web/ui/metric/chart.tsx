@@ -13,7 +13,7 @@ import { route } from '../../router.js'
 import { hasRole } from '../../session.js'
 import { coverageNote } from '../../shop.js'
 import { Versus } from './change.js'
-import { loadChart, useLoaded, watermarkOf } from './load.js'
+import { chartPath, loadChart, useLoaded, watermarkOf } from './load.js'
 import type { Chart } from './load.js'
 import { Behind, Warnings } from '../notes.js'
 import { useOrdersLink } from './orders.js'
@@ -201,6 +201,7 @@ export function MetricChart({
       span={span}
       strip={strip}
       of={[{ ready: !!chart }]}
+      call={period && chartPath(view, period)}
       table={() => tableOf(view, chart!, ordersOf)}
     >
       {period ? (

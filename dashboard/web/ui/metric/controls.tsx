@@ -1,15 +1,18 @@
 // The controls of Explore and the reports. Each of them changes the address, and nothing else.
+import { useState } from 'preact/hooks'
 import type * as api from 'weir/api'
 import { query } from '../../api.js'
-import { h } from '../../html.js'
+import { isDate } from '../../format.js'
+import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
 import { go, route, to } from '../../router.js'
 import { shop } from '../../shop.js'
+import { lazy } from '../lazy.js'
 import { Filters } from './filters.js'
 import { iso, onlyCurrency } from './load.js'
-import { overlaps } from './period.js'
+import { overlaps, shiftOf } from './period.js'
 import type { Period } from './period.js'
-import { COMPARISONS, QUANTILES, hasNormal, mayHaveMoney, whereParam } from './view.js'
+import { COMPARISONS, QUANTILES, comparisonWord, hasNormal, mayHaveMoney, whereParam } from './view.js'
 import type { Filter, View } from './view.js'
 import type { ComponentChildren } from 'preact'
 
@@ -51,6 +54,39 @@ export const Pick = ({ label, value, options = [], onPick, children }: PickProps
   </label>
 )
 
+const EarlierDialog = lazy(() => import('./earlier.js').then(m => m.EarlierDialog))
+
+/** Chooses what figures are compared with: one of the usual periods, or one that starts on a date. */
+function Comparison({ view, period }: Pick<Props, 'view' | 'period'>) {
+  const [isAsking, ask] = useState(false)
+  const options = [
+    ...Object.entries(COMPARISONS).filter(([name]) => name !== 'normal' || hasNormal(view)),
+    ...(isDate(view.compare) ? [[view.compare, comparisonWord(view)]] : []),
+    ...(period ? [['custom', 'Custom period…']] : []),
+  ]
+  const choose = (compare: string) => change({ compare })
+  return (
+    <>
+      <Pick
+        label="Compare with"
+        value={isAsking ? 'custom' : view.compare}
+        options={options}
+        onPick={compare => (compare === 'custom' ? ask(true) : choose(compare))}
+      />
+      {isAsking && period && (
+        <EarlierDialog
+          label="First day"
+          hint="The earlier period is as long as the one that you’re looking at."
+          before={period.from}
+          first={shiftOf(isDate(view.compare) ? view.compare : 'previous', period)(period.from)}
+          onChoose={choose}
+          onClose={() => ask(false)}
+        />
+      )}
+    </>
+  )
+}
+
 interface Props {
   view: View
   /** With a period, the user can choose its step. */
@@ -77,14 +113,7 @@ export function Controls({ view, period, catalogue, children }: Props) {
           onPick={step => change({ step })}
         />
       )}
-      {!overlaps(metric) && (
-        <Pick
-          label="Compare with"
-          value={view.compare}
-          options={Object.entries(COMPARISONS).filter(([name]) => name !== 'normal' || hasNormal(view))}
-          onPick={compare => change({ compare })}
-        />
-      )}
+      {!overlaps(metric) && <Comparison view={view} period={period} />}
       {metric.kind === 'quantiles' && (
         <Pick
           label="Quantile"

@@ -130,6 +130,9 @@ function pointsPath(view: View, period: Period, shift = (t: number) => t, normal
 
 export const chartPath = (view: View, period: Period) => pointsPath(view, period, undefined, isNormal(view))
 
+/** Returns the query for a line for each value of a view's first field. */
+export const linesPath = (view: View, period: Period) => pointsPath(view, period, undefined, false, view.by.slice(0, 1))
+
 /** Returns the query for one figure per combination of labels. Of overlapping windows, it reads the last. */
 export function figuresPath(view: View, period: Period, by: string[]) {
   const { to, step, watermark } = period
@@ -158,6 +161,7 @@ function exactFor(view: View, from: number, to: number, watermark: number): View
 export function earlierOf(present: View, period: Period, catalogue: api.MetricsOutputBody, by: string[] = []) {
   if (['normal', 'none'].includes(present.compare) || overlaps(present.metric)) return null
   const shift = shiftOf(present.compare, period)
+  if (shift(period.from) >= period.from) return null // the range has moved to before a chosen date
   const view = exactFor(present, shift(period.from), shift(period.until), period.watermark)
   // The facts aren't prorated. The present period has the running minute's orders, so the earlier one gets that minute.
   const until = isLive(view, by) ? period.until : Math.ceil(period.until / 60e3) * 60e3

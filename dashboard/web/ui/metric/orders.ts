@@ -23,9 +23,10 @@ export function useOrdersLink({ metric }: View) {
   const possible = metric.table || (!overlaps(metric) && countsOrders(definitions, metric.name))
   // Without rates, an amount covers only the base currency.
   const covered = metric.unit === 'money' && !shop.value.rates ? { currency: shop.value.base_currency } : {}
-  // The values that were merged into (other) aren't known.
+  // The values that were merged into (other) aren't known, and the list of orders has no BINs.
+  const countsByBIN = /^(where|value):.*\bbin\b/m.test(definitions.find(d => d.name === metric.name)?.text ?? '')
   return ({ from, to }: { from: number; to: number }, where: Filter[]) =>
-    possible && !where.some(([, value]) => value === '(other)')
+    possible && !countsByBIN && !where.some(([label, value]) => value === '(other)' || label === 'bin')
       ? ordersLink({
           source: metric.table && 'facts',
           metric: metric.name,

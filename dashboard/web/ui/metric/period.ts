@@ -157,6 +157,15 @@ export function periodOf(view: View, watermark: number): Period | null {
 export function shiftOf(compare: string, { from, to, step, bounds, months, days }: Period): (t: number) => number {
   const byDays = (days: number) => (t: number) => (step.tz === 'UTC' ? t - days * DAY : f.shiftDays(t, -days))
   if (compare === 'week') return byDays(7)
+  if (f.isDate(compare)) {
+    const first = new Date(floor(step.tz === 'UTC' ? from : from + f.offset(from), DAY))
+    const date = new Date(compare)
+    // Whole months are compared with whole months, whatever their lengths.
+    const isMonthly = (months || step.name === 'month') && first.getUTCDate() === 1 && date.getUTCDate() === 1
+    const back = 12 * (first.getUTCFullYear() - date.getUTCFullYear()) + first.getUTCMonth() - date.getUTCMonth()
+    if (isMonthly) return t => earlier({ months: back, tz: step.tz !== 'UTC' }, t)
+    return byDays((first.getTime() - date.getTime()) / DAY)
+  }
   if (days && compare !== 'year') return byDays(days)
   // A week is compared with the same weekdays. A copied link has only the week's dates.
   const isFromMonday = f.startOfDay(from) === from && new Date(from + f.offset(from)).getUTCDay() === 1

@@ -13,7 +13,7 @@ import { Bars, HeatMap, Pivot } from './cells.js'
 import type { Cell } from './cells.js'
 import { drawingsOf, isSequence } from './drawings.js'
 import type { Drawing } from './drawings.js'
-import { MAX_ROWS, loadFigures, loadLines, useLoaded } from './load.js'
+import { MAX_ROWS, figuresPath, linesPath, loadFigures, loadLines, useLoaded } from './load.js'
 import type { Get } from './load.js'
 import { useOrdersLink } from './orders.js'
 import type { Period } from './period.js'
@@ -136,6 +136,7 @@ export function PicturePanel({ frame, view: asked, catalogue, draw: wanted, note
         />
       }
       of={[{ ready: !!data }]}
+      call={data && (draw === 'lines' ? linesPath(view, data.period) : figuresPath(view, data.period, view.by))}
       table={() => tableOf(view, data!, [...data!.warnings, ...cut])}
     >
       <Asked of={loaded} height={240}>

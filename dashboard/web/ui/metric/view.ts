@@ -36,6 +36,7 @@ export interface View {
   /** The address's filters that the figure has no field for. */
   ignored?: Filter[]
   by: string[]
+  /** A key of COMPARISONS, or the date on which the earlier period starts. */
   compare: string
   quantile: string
   /** The direction that is bad for the shop: up or down. */
@@ -49,7 +50,8 @@ export const COMPARISONS = {
   year: 'A year earlier',
   none: 'Nothing',
 }
-export const comparisonWord = (view: View) => COMPARISONS[view.compare as keyof typeof COMPARISONS]
+export const comparisonWord = ({ compare }: View): string =>
+  COMPARISONS[compare as keyof typeof COMPARISONS] ?? 'Period from ' + f.dateText(compare, true)
 export const QUANTILES = { '0.5': 'Median', '0.9': 'p90', '0.95': 'p95', '0.99': 'p99' }
 
 const BAD_WORD =
@@ -138,7 +140,7 @@ export function viewIn(metric: Metric, params: URLSearchParams, uniform: string[
     step: params.get('step') ?? '',
     where,
     by: by.length || params.get('by') === 'none' ? by.slice(0, 2) : usualBreakdown(metric, where, uniform),
-    compare: oneOf('compare', comparisons) ?? usual,
+    compare: oneOf('compare', [...comparisons, ...params.getAll('compare').filter(f.isDate)]) ?? usual,
     quantile: oneOf('quantile', Object.keys(QUANTILES)) ?? '0.5',
     worse: oneOf('worse', ['up', 'down']) ?? worseOf(metric, where),
   }

@@ -1,10 +1,10 @@
 // Shows a metric's chart above its definition, with a link to Explore.
-import { h } from '../../html.js'
-import { to } from '../../router.js'
-import { MetricChart } from '../../ui/metric/chart.js'
-import { Entries } from '../../ui/metric/entries.js'
-import { useCatalogue } from '../../ui/metric/load.js'
-import { viewIn } from '../../ui/metric/view.js'
+import { h } from '../../../html.js'
+import { to } from '../../../router.js'
+import { MetricChart } from '../../../ui/metric/chart.js'
+import { Entries } from '../../../ui/metric/entries.js'
+import { useCatalogue } from '../../../ui/metric/load.js'
+import { viewIn } from '../../../ui/metric/view.js'
 
 export function Values({ name }: { name: string }) {
   const catalogue = useCatalogue()
