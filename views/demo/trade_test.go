@@ -255,6 +255,21 @@ func TestShopIsNormalExceptInItsOutages(t *testing.T) {
 	}
 }
 
+// By chance, France has few payments in these first minutes, so the other countries have nine tenths of the failures.
+func TestAnOutageWithFewPaymentsInItsLargestCountryIsOneIncident(t *testing.T) {
+	tier.Slow(t)
+	created := time.Date(2027, 1, 1, 23, 14, 50, 0, time.UTC)
+	outage := newScenario(Outage, created.Add(18496*time.Second))
+	at := outage.From.Add(6 * time.Minute)
+	newWatcher(t, created).watch([]Scenario{outage}, at, at.Add(5*time.Minute), time.Minute,
+		func(at time.Time, r normal.Report) bool {
+			if len(r.Incidents) != 1 || fmt.Sprint(r.Incidents[0].Labels) != "map[method:card]" {
+				t.Errorf("after %v, the incidents are %+v", at.Sub(outage.From), r.Incidents)
+			}
+			return !t.Failed()
+		})
+}
+
 // weir first sees an outage late if it was loading or stopped when the outage began.
 func TestAnOutageThatIsSeenLateIsOneIncident(t *testing.T) {
 	tier.Slow(t)

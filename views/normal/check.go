@@ -57,7 +57,7 @@ func runCheck(m *model, at minute, known []Incident) *check {
 		if in.Ended.IsZero() {
 			in.Also = slices.Clone(in.Also)
 			c.incidents = append(c.incidents, &tracked{in, m.find(&in)})
-		} else if minuteOf(in.Ended) > at-windows[len(windows)-1]-hour {
+		} else if in.MergedInto == "" && minuteOf(in.Ended) > at-windows[len(windows)-1]-hour {
 			c.ended = append(c.ended, ending{placeOf(in.Labels), minuteOf(in.Ended).ceil(1)})
 		}
 	}
@@ -81,6 +81,7 @@ func runCheck(m *model, at minute, known []Incident) *check {
 	for _, in := range c.incidents {
 		c.replaceIfCollapsed(in)
 	}
+	c.mergeParts(known)
 	for _, in := range c.incidents {
 		if in.slice != nil {
 			c.describe(in)
@@ -168,14 +169,14 @@ func (s *slice) isSumOfParts(w span) bool {
 		if slices.Contains(cut, declineCode) && (s.isOutage(w) || s.nearlyAllFail(w)) {
 			continue // nothing is fine, however few the codes
 		}
-		var parts int
+		var parts []*slice
 		var gap, share float64
 		for _, part := range s.family.troubled {
 			if p, ok := part.place.keep(cut); ok && p == part.place && part != s && s.place.contains(p) {
-				parts, gap, share = parts+1, gap+part.gap(w), share+part.share
+				parts, gap, share = append(parts, part), gap+part.gap(w), share+part.share
 			}
 		}
-		if parts > 1 && gap >= nearlyAll*s.gap(w) && share <= s.share*2/3 {
+		if len(parts) > 1 && gap >= nearlyAll*s.gap(w) && share <= s.share*2/3 && !s.failsBeside(parts, w) {
 			return true
 		}
 	}

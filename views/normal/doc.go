@@ -25,6 +25,7 @@
 //	attempts.go     decline codes and orders, which tell card testers (testers.go) from a collapse in a rush (rush.go)
 //	check.go        turns the slices that are out of range into incidents
 //	collapse.go     new problems during an open incident
+//	merge.go        incidents that turn out to be parts of a wider one
 //	holiday.go      outages on holidays
 //	course.go       when an incident began and ended; describe.go: its figures
 //	today.go        whether chance or card testing explains today's failed payments

@@ -70,6 +70,9 @@ type Incident struct {
 	// out of what is normal. It stays open until it ends, but no longer affects the State.
 	Dismissed bool `json:"dismissed,omitempty"`
 
+	// MergedInto is the Key of the wider incident that this one turned out to be a part of. It has ended then.
+	MergedInto string `json:"merged_into,omitempty"`
+
 	// Actual and Expected cover the time from Since. They are events for Missing and Silent, the share of payments that
 	// didn't fail for Failing, and the average value of an order line, in minor units of Currency, for Cheap.
 	Actual   float64 `json:"actual"`
