@@ -2,15 +2,20 @@
 import { Fragment, h } from '../../html.js'
 import { Delta, points, relative } from '../../parts.js'
 import { Behind } from '../notes.js'
-import { type Row, isUnsettled } from './ranking.js'
+import { MIN_EVENTS, type Row, isUnsettled } from './ranking.js'
 import { formatOf } from './view.js'
 import type { View } from './view.js'
 
+/** Reports whether a figure has too few events for a percentage of its normal value: one order isn't "600% up". */
+export const isTooThin = ({ metric }: View, { value, base, count, normal }: Row) =>
+  !!normal && (metric.kind === 'count' ? base! < MIN_EVENTS : value! > base! && count < MIN_EVENTS)
+
 /** Shows how far a value is from its base. In a list, only differences that chance doesn't explain get a colour. */
-export function Change({ view, row: { value, base, clear } }: { view: View; row: Row }) {
+export function Change({ view, row }: { view: View; row: Row }) {
+  const { value, base, clear } = row
   if (value == null || base == null) return null
   const isRate = view.metric.unit === 'ratio'
-  if (!isRate && !base) return null
+  if (!isRate && (!base || isTooThin(view, row))) return null
   const v = isRate ? value - base : (value - base) / Math.abs(base)
   const text = isRate ? points(v) : relative(v)
   return <Delta v={v} text={text} good={clear ? (view.worse === 'up' ? -1 : 1) : 0} muted={!clear} />

@@ -29,7 +29,7 @@ export interface Row extends Figure {
 }
 
 /** Rows with fewer events than this aren't judged. */
-const MIN_EVENTS = 5
+export const MIN_EVENTS = 5
 /** A table has dozens of rows, so two standard deviations would usually flag one by chance. */
 const DEVIATIONS = 3
 /** The normal range spans the 10th to the 90th percentile, which is this many standard deviations. */
