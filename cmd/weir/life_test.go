@@ -71,6 +71,13 @@ func TestAConnectionBringsNoErasedCustomerBack(t *testing.T) {
 	lifetest.Play(t, "testdata/life/erased", "woocommerce", runInLife)
 }
 
+func TestWeirReportsItsOwnLagAndALostInstance(t *testing.T) {
+	tier.Slow(t)
+	longForm(t)
+	t.Parallel()
+	lifetest.Play(t, "testdata/life/watched", lifetest.OwnEvents, runInLife)
+}
+
 func TestAPanicInEachTaskEndsNothingElse(t *testing.T) {
 	tier.Slow(t)
 	longForm(t)

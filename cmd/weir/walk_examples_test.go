@@ -159,6 +159,10 @@ var examples = map[string]example{
 	"get-incident":   {paths: []string{"/v1/incidents/unknown"}, status: http.StatusNotFound},
 	"decide-incident": {paths: []string{"/v1/incidents/unknown/decisions"}, body: `{"decision":"undo"}`,
 		status: http.StatusNotFound},
+	"acknowledge-incident": {paths: []string{"/v1/incidents/unknown/acknowledgement"}, body: `{"note":"On it"}`,
+		status: http.StatusNotFound},
+	"unacknowledge-incident": {paths: []string{"/v1/incidents/unknown/acknowledgement"}, status: http.StatusNotFound},
+
 	"create-silence": {body: `{"for":"30m"}`},
 	"delete-silence": {paths: []string{"/v1/silences/unknown"}, status: http.StatusNotFound},
 	"delete-mark":    {paths: []string{"/v1/marks/unknown"}, status: http.StatusNotFound},

@@ -3,5 +3,6 @@
 //
 //	questions.go  the list of orders, metric definitions and PromQL
 //	incidents.go  incidents, and the monitors that raise some of them
+//	vitals.go     connects the monitors on weir itself to the status and the dead letters
 //	boards.go     boards, goals, and the digests that mail figures
 package figures

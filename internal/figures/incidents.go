@@ -12,8 +12,9 @@ import (
 )
 
 // NewIncidents returns the feature that says whether the shop sells normally and whether its monitors hold, and its
-// service. Further incidents come from problems, which may be nil.
-func NewIncidents(c *core.Server, problems func() ([]incidents.Problem, bool)) (route.Feature, *incidents.Service) {
+// service. Further incidents come from problems, which may be nil. The imports tell a deliberate backlog from lag.
+func NewIncidents(c *core.Server, problems func() ([]incidents.Problem, bool), imports Imports,
+) (route.Feature, *incidents.Service) {
 	cfg, ranges := c.Config, c.Questions.Ranges
 	watcher := monitors.NewWatcher(monitors.Source{Catalogue: c.Catalogue, Metrics: c.Tables.Metrics, Ranges: ranges,
 		Figures: c.Questions.OpenFigures}, cfg.Monitors.Interval, c.Logger)
@@ -35,13 +36,18 @@ func NewIncidents(c *core.Server, problems func() ([]incidents.Problem, bool)) (
 			return cfg.NotifiesIncidents() || c.Settings != nil && c.Settings.NotifiesIncidents()
 		}}
 	tasks := []route.Task{{Name: "monitors on facts", Run: watcher.Run}}
+	var service *incidents.Service
 	if book := c.MonitorBook; book != nil {
 		newest := func() *rulebook.Book { newest, _ := book.Newest(); return &newest }
 		checks.Monitors = func() []incidents.Monitor { return watcher.Active(*newest()) }
 		routes.HasMonitor = func(id string) bool { return slices.Contains(newest().Document.IDs(), id) }
 		watched.MonitorBook, tasks = book, append(tasks, route.Task{Name: rulebook.Monitors.String(), Run: book.Run})
+
+		watched.Vitals = newVitals(c, newest, imports, func() bool { return service.Leads() })
+		checks.OwnMonitors = watched.Vitals.Active
+		tasks = append(tasks, route.Task{Name: "monitors on weir", Run: watched.Vitals.Run})
 	}
-	service := incidents.New(checks)
+	service = incidents.New(checks)
 	c.Register(service)
 	routes.Incidents, routes.Service = service, service
 	watched.Incidents, watched.Problems = service, service.MonitorProblems

@@ -14,13 +14,15 @@ import (
 )
 
 // Keys in the topic of incidents. Only the publisher writes incidents and the verdict. Any view server writes
-// decisions, marks and silences, so they have keys of their own.
+// decisions, acknowledgements, marks and silences, so they have keys of their own.
 const (
 	incidentKey = "incident:"
 	decisionKey = "decision:"
 	markKey     = "mark:"
 	silenceKey  = "silence:"
 	verdictKey  = "verdict"
+
+	acknowledgementKey = "acknowledgement:"
 )
 
 // An older publisher takes a monitor on the facts for broken, and would resolve its incident. Such incidents have their
@@ -61,6 +63,8 @@ type verdict struct {
 	Written      time.Time         `json:"written"` // wall clock
 	// Broken has the problem of each monitor that keeps failing. Only the publisher finds out, but all servers show it.
 	Broken map[string]string `json:"broken,omitempty"`
+	// BrokenOwn has those of the monitors on weir itself, which are also evaluated between the shop's checks.
+	BrokenOwn map[string]string `json:"broken_own,omitempty"`
 }
 
 // contents is what the topic of incidents holds. The values in its maps are never modified.
@@ -70,6 +74,8 @@ type contents struct {
 	marks     map[string]*Mark
 	silences  map[string]*IncidentSilence
 	verdict   verdict
+
+	acknowledgements map[string]*IncidentAcknowledgement // by incident
 
 	imports *table.Imports // as of the last check, and not in the topic; nil if nothing was imported
 }
@@ -90,7 +96,8 @@ func (b *book) reset() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.contents = contents{records: map[string]*record{}, decisions: map[string]*IncidentDecision{},
-		marks: map[string]*Mark{}, silences: map[string]*IncidentSilence{}}
+		marks: map[string]*Mark{}, silences: map[string]*IncidentSilence{},
+		acknowledgements: map[string]*IncidentAcknowledgement{}}
 }
 
 // apply stores one record of the topic, or deletes its key if value is nil. It ignores unknown keys, which a newer
@@ -109,6 +116,9 @@ func (b *book) apply(key string, value []byte) error {
 	}
 	if id, ok := strings.CutPrefix(key, silenceKey); ok {
 		return store(b.silences, id, value)
+	}
+	if id, ok := strings.CutPrefix(key, acknowledgementKey); ok {
+		return store(b.acknowledgements, id, value)
 	}
 	if key == verdictKey {
 		b.verdict = verdict{}
@@ -139,7 +149,7 @@ func (b *book) snapshot() *contents {
 
 func (c *contents) clone() *contents {
 	return &contents{maps.Clone(c.records), maps.Clone(c.decisions), maps.Clone(c.marks), maps.Clone(c.silences),
-		c.verdict, c.imports}
+		c.verdict, maps.Clone(c.acknowledgements), c.imports}
 }
 
 // A mark is shown with an incident if it is at most marksBefore older, or marksAfter newer, than the incident's start.
@@ -155,10 +165,11 @@ func (c *contents) isOpen(r *record) bool {
 	return r.Incident.EndedAt == nil && c.decisions[r.Incident.ID] == nil
 }
 
-// view returns an incident as people see it: with its status, decision, silence and marks.
+// view returns an incident as people see it: with its status, decision, acknowledgement, silence and marks.
 func (c *contents) view(r *record, now time.Time) Incident {
 	in := r.Incident
 	in.Status, in.Decision, in.Silence = StatusOpen, c.decisions[in.ID], c.silenceOf(r, now)
+	in.Acknowledged = c.acknowledgements[in.ID]
 	if !c.isOpen(r) {
 		in.Status = StatusResolved
 		if in.EndedAt == nil {

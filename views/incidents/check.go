@@ -106,6 +106,7 @@ func (c *contents) prune(now time.Time) {
 		}
 	}
 	maps.DeleteFunc(c.decisions, func(id string, _ *IncidentDecision) bool { return c.records[id] == nil })
+	maps.DeleteFunc(c.acknowledgements, func(id string, _ *IncidentAcknowledgement) bool { return c.records[id] == nil })
 	maps.DeleteFunc(c.silences, func(_ string, s *IncidentSilence) bool { return !s.Until.After(now) })
 	if extra := len(c.marks) - maxMarks; extra > 0 {
 		for _, m := range c.marksIn(time.Time{}, time.Time{})[:extra] {
@@ -123,7 +124,8 @@ type change struct {
 // changesSince returns the records that turn an earlier snapshot into c.
 func (c *contents) changesSince(before *contents) ([]change, error) {
 	changes := slices.Concat(deleted(decisionKey, before.decisions, c.decisions),
-		deleted(markKey, before.marks, c.marks), deleted(silenceKey, before.silences, c.silences))
+		deleted(markKey, before.marks, c.marks), deleted(silenceKey, before.silences, c.silences),
+		deleted(acknowledgementKey, before.acknowledgements, c.acknowledgements))
 	for _, gone := range deleted("", before.records, c.records) {
 		changes = append(changes, change{key: keyOfIncident(gone.key)})
 	}

@@ -13,8 +13,8 @@ import (
 	"weir/views/election"
 )
 
-// Copy adds the incidents, decisions, silences and marks of one topic to another, and counts them. It skips
-// those that the second topic has, or has deleted, so it is safe to run again. An incident keeps its id and what
+// Copy adds the incidents, decisions, acknowledgements, silences and marks of one topic to another, and counts them. It
+// skips those that the second topic has, or has deleted, so it is safe to run again. An incident keeps its id and what
 // receivers know about it, so an open one isn't announced twice, and is still resolved.
 func Copy(ctx context.Context, kafka client.Config, from, to client.TopicSpec) (incidents, marks int, err error) {
 	cl, err := kafka.Client()

@@ -43,7 +43,8 @@ func (c *contents) known() (known []normal.Incident) {
 func (k *checker) takeReport(c *contents, src query.Metrics, report normal.Report, at, now time.Time) error {
 	v := verdict{State: string(report.State), LearningDays: report.LearningDays, At: at.Truncate(time.Minute),
 		Total:    &IncidentTotal{Metric: "orders", Actual: report.Orders, Normal: (*IncidentRange)(report.NormalOrders)},
-		Payments: paymentsOf(report.Payments), Written: c.verdict.Written, Broken: c.verdict.Broken}
+		Payments: paymentsOf(report.Payments), Written: c.verdict.Written, Broken: c.verdict.Broken,
+		BrokenOwn: c.verdict.BrokenOwn}
 	if !reflect.DeepEqual(v, c.verdict) {
 		v.Written = now
 	}
@@ -101,6 +102,10 @@ func (k *checker) describe(d *normal.Incident, src query.Metrics, at, now time.T
 	}
 	if len(d.Labels) == 0 && d.Actual == 0 { // the whole shop has stopped
 		in.Severity = "critical"
+	}
+	if d.MergedInto != "" { // the wider incident has the figures, so its loss must not count twice
+		in.MergedInto, in.Summary = newID("i-", d.MergedInto), "This is part of a wider incident, which has the figures."
+		return in, nil
 	}
 	var errs [2]error
 	in.Lost, errs[0] = k.loss(d, src, cmp.Or(d.Ended, at), now)

@@ -16,6 +16,8 @@
 //	detected.go   incidents that the detector finds
 //	monitored.go  incidents that monitors open (monitored_payments.go: their failed payments)
 //	problems.go   incidents of weir's own connections; pure
+//	own.go        incidents of the monitors on weir itself; pure
+//	acknowledge.go who is looking after an incident
 //	silences.go   which incidents are silenced; pure (silence_routes.go: their routes)
 //	words.go      titles and summaries; pure (countries.go: country names)
 //	publisher.go  election, fencing and transactions (Kafka)

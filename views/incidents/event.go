@@ -43,6 +43,9 @@ func (c *contents) announceAll(topic string, m moment, now time.Time) (events []
 		if open == r.Firing && !r.Silenced || open && isHistory {
 			continue
 		}
+		if open && r.Firing && c.acknowledgements[id] != nil { // somebody is on it, so nobody needs a reminder
+			continue
+		}
 		if open && r.Events == 0 {
 			kind = TypeOpened
 		} else if open {
@@ -51,6 +54,9 @@ func (c *contents) announceAll(topic string, m moment, now time.Time) (events []
 		r.Events, r.Firing, r.Silenced = r.Events+1, open, false
 		c.records[id] = &r
 		in, at := c.view(&r, now), m.at
+		if a := in.Acknowledged; a != nil { // a note may name a customer, and an erasure doesn't reach receivers
+			in.Acknowledged = &IncidentAcknowledgement{Author: a.Author, Time: a.Time}
+		}
 		if r.isProblem() {
 			at = *cmp.Or(in.EndedAt, &in.OpenedAt)
 		}

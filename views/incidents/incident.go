@@ -18,6 +18,7 @@ const (
 	stateBehind    = "behind"
 	kindLimit      = "limit"
 	kindConnection = "connection"
+	kindPipeline   = "pipeline"
 )
 
 // IncidentList is the body of GET /v1/incidents.
@@ -59,7 +60,7 @@ type IncidentRange struct {
 // Incident is a period in which a part of the shop didn't sell normally, or a monitor's condition held.
 type Incident struct {
 	ID       string            `json:"id"`
-	Kind     string            `json:"kind" enum:"missing,failing,cheap,limit,silent,connection" doc:"missing: too few events. failing: too many failed payments. cheap: items sell for too little. limit: a monitor's condition holds. silent: no events arrive at all. connection: weir can't read from a provider, or the books differ"`
+	Kind     string            `json:"kind" enum:"missing,failing,cheap,limit,silent,connection,pipeline" doc:"missing: too few events. failing: too many failed payments. cheap: items sell for too little. limit: a monitor's condition holds. silent: no events arrive at all. connection: weir can't read from a provider, or the books differ. pipeline: the condition of a monitor on weir itself holds; its times go by the clock"`
 	Status   string            `json:"status" enum:"open,resolved"`
 	Severity string            `json:"severity"`
 	Title    string            `json:"title" example:"Card payments in France are failing"`
@@ -80,6 +81,11 @@ type Incident struct {
 	Orders   string            `json:"orders" doc:"query string for GET /v1/orders that lists the affected orders; empty if there are none to list"`
 	Decision *IncidentDecision `json:"decision" doc:"null unless someone has decided that it isn't a problem"`
 	Silence  *IncidentSilence  `json:"silence,omitempty" doc:"present while it is open and silenced"`
+
+	Acknowledged *IncidentAcknowledgement `json:"acknowledged,omitempty" doc:"present if somebody has acknowledged it"`
+
+	Page       string `json:"page,omitempty" doc:"for the kind pipeline: the dashboard's page that shows the cause"`
+	MergedInto string `json:"merged_into,omitempty" doc:"it ended because it is part of the incident with this id"`
 }
 
 // IncidentActual is what happened since an incident began.

@@ -20,6 +20,7 @@ type Monitor struct {
 	ID, Title, Severity, Metric string
 	Where                       []string // conditions as in questions, such as country:DE; never personal data
 	UsesFacts                   bool     // versions that only monitor streaming metrics take it for broken
+	Page                        string   // for a monitor on weir itself: where the dashboard shows the cause
 	// Evaluate reads the metric at an event time. Its last argument is set if the monitor has an open incident.
 	Evaluate func(src query.Metrics, at time.Time, open bool) (Reading, error)
 }
@@ -57,7 +58,7 @@ func (k *checker) evaluateMonitors(c *contents, src query.Metrics, at, now time.
 	at = at.Truncate(time.Second)
 	unresolved := map[string]*record{} // by monitor
 	for _, r := range c.records {
-		if r.Incident.Monitor != "" && r.Incident.EndedAt == nil {
+		if r.Incident.Monitor != "" && !r.isProblem() && r.Incident.EndedAt == nil {
 			unresolved[r.Incident.Monitor] = r
 		}
 	}

@@ -15,7 +15,7 @@ func (c *contents) takeProblems(problems []Problem, now time.Time) {
 	now = now.UTC().Truncate(time.Second)
 	unresolved := map[string]*record{}
 	for _, r := range c.records {
-		if r.isProblem() && r.Incident.EndedAt == nil {
+		if r.Incident.Kind == kindConnection && r.Incident.EndedAt == nil {
 			unresolved[r.Problem] = r
 		}
 	}
@@ -37,4 +37,7 @@ func (c *contents) takeProblems(problems []Problem, now time.Time) {
 	}
 }
 
-func (r *record) isProblem() bool { return r.Incident.Kind == kindConnection }
+// isProblem reports whether an incident is weir's own. It then goes by the wall clock, and says nothing about sales.
+func (r *record) isProblem() bool {
+	return r.Incident.Kind == kindConnection || r.Incident.Kind == kindPipeline
+}

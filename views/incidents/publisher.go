@@ -37,7 +37,7 @@ func (s *Service) publish(ctx context.Context, term election.Term[*book]) error 
 	take := term.Follower.Take
 	term.Follower.Take = func(r *kgo.Record) {
 		switch kind, _, _ := strings.Cut(string(r.Key), ":"); kind + ":" {
-		case decisionKey, markKey, silenceKey:
+		case decisionKey, markKey, silenceKey, acknowledgementKey:
 			take(r)
 		}
 	}
@@ -78,6 +78,7 @@ func (s *Service) checkRepeatedly(ctx context.Context, b *book, write func([]cha
 				after.takeProblems(problems, now)
 			}
 		}
+		k.evaluateOwn(after, now)
 		events := after.announceAll(s.cfg.Events.Name, m, now)
 		after.prune(now)
 		changes, err := after.changesSince(before)

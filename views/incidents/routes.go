@@ -15,7 +15,7 @@ import (
 	"weir/views/route"
 )
 
-// Routes serves incidents, silences and marks.
+// Routes serves incidents, acknowledgements, silences and marks.
 type Routes struct {
 	*route.Server
 	Incidents  Incidents            // may be nil
@@ -45,6 +45,7 @@ var masks = []route.Mask{
 
 func (s *Routes) routes(r route.Router) {
 	silenceRoutes{s, s.Service}.register(r)
+	s.registerAcknowledgements(r)
 	r = r.Needs(s.Incidents != nil, "incidents aren't available on this server")
 	route.Add(r, access.Viewer, route.Op{ID: "list-incidents", Path: "GET /v1/incidents", Tag: "incidents",
 		Summary: "Get whether the shop is selling normally, and list incidents", Errors: []int{503}},

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"slices"
 	"strconv"
 	"sync/atomic"
@@ -28,6 +29,8 @@ type Config struct {
 	Metrics       query.Metrics
 	Ranges        *normal.Ranges
 	Monitors      func() []Monitor // returns the current monitors; nil if there are none
+	// OwnMonitors returns the monitors on weir itself. They get the wall clock and no metrics. It may be nil.
+	OwnMonitors func() []Monitor
 	// Problems returns the current problems of connections, or false if they aren't known yet. It may be nil.
 	Problems func() ([]Problem, bool)
 	// Past is a period of history that is checked step by step, unless a check has already been later. It may be empty.
@@ -187,13 +190,16 @@ func (c *contents) urgency(r *record) (lost int64) {
 	return lost
 }
 
-// MonitorProblems returns, by id, why monitors keep failing. Callers must not modify it.
+// MonitorProblems returns, by id, why monitors keep failing.
 func (s *Service) MonitorProblems() map[string]string {
 	c, err := s.contents()
 	if err != nil {
 		return nil
 	}
-	return c.verdict.Broken
+	problems := map[string]string{}
+	maps.Copy(problems, c.verdict.Broken)
+	maps.Copy(problems, c.verdict.BrokenOwn)
+	return problems
 }
 
 // Get returns an incident, or nil if there is none with this id.

@@ -29,7 +29,7 @@ func (s *Service) Collect(to chan<- prometheus.Metric) {
 	if err != nil {
 		return
 	}
-	open := map[string]float64{"missing": 0, "failing": 0, "cheap": 0, "silent": 0, kindLimit: 0}
+	open := map[string]float64{"missing": 0, "failing": 0, "cheap": 0, "silent": 0, kindLimit: 0, kindPipeline: 0}
 	for _, r := range c.records {
 		if c.isOpen(r) {
 			open[r.Incident.Kind]++

@@ -7,6 +7,7 @@
 //	facts.go     figures and filters that the streaming metrics can't answer
 //	watcher.go   evaluates those in the background
 //	pending.go   allows for events that are counted late, such as payments in the funnel
+//	vitals.go    monitors on weir itself, which internal/figures/vitals evaluates
 //	preview.go   the same test on the past weeks
 //	words.go     a result or a failure as a sentence
 package monitors
@@ -91,7 +92,7 @@ func active(book rulebook.Book, src Source, ofFacts func(m monitor.Monitor, text
 	all []incidents.Monitor) {
 	for _, r := range book.Document.Entries {
 		m, err := Decode(r)
-		if err != nil || m.Paused {
+		if err != nil || m.Paused || vitalOf(src.Catalogue, &m) != nil {
 			continue
 		}
 		s, err := check(src.Catalogue, &m)
@@ -113,6 +114,9 @@ func active(book rulebook.Book, src Source, ofFacts func(m monitor.Monitor, text
 
 // Check returns the mistakes in a monitor, given the current metrics.
 func Check(catalogue *query.Catalogue, m *monitor.Monitor) error {
+	if figure := vitalOf(catalogue, m); figure != nil {
+		return figure.Check(m)
+	}
 	_, err := check(catalogue, m)
 	return err
 }

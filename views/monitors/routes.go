@@ -10,6 +10,7 @@ import (
 
 	"weir/internal/figures/definitions"
 	"weir/internal/figures/facts/figures"
+	"weir/internal/figures/vitals"
 	"weir/topology/access"
 	"weir/topology/monitor"
 	"weir/topology/rulebook"
@@ -26,6 +27,7 @@ type Routes struct {
 	Incidents         incidents.Incidents // may be nil
 	Ranges            *normal.Ranges      // may be nil
 	Figures           figures.Open        // may be nil
+	Vitals            *vitals.Watcher     // may be nil
 	NotifiesIncidents func() bool
 	// Problems returns why monitors can't be checked, by their id. It may be nil.
 	Problems func() map[string]string
@@ -171,8 +173,13 @@ func (s *Routes) previewMonitor(ctx context.Context, in *definitions.CheckInput)
 	} else if progress.Watermark != 0 {
 		at = progress.Watermark.Time()
 	}
-	preview, err := Preview(ctx, m,
-		Source{Catalogue: s.Catalogue, Metrics: s.Metrics, Ranges: s.Ranges, Figures: s.Figures}, at)
+	var preview *MonitorPreview
+	if vitalOf(s.Catalogue, &m) != nil {
+		preview, err = previewVital(ctx, m, s.Vitals, s.Now())
+	} else {
+		preview, err = Preview(ctx, m,
+			Source{Catalogue: s.Catalogue, Metrics: s.Metrics, Ranges: s.Ranges, Figures: s.Figures}, at)
+	}
 	if err != nil {
 		return nil, huma.Error503ServiceUnavailable("couldn't preview the monitor: " + err.Error() + "; try again")
 	}

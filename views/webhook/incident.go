@@ -39,6 +39,14 @@ func (r Receiver) wantsIncident(severity string, written time.Time) bool {
 	return r.IncidentsGroup() != "" && r.isSevere(severity) && r.isAfterSubscribing(eventIncidents, written)
 }
 
+// linkOf returns where the dashboard shows the cause of an incident, or "" if the dashboard has no public URL.
+func linkOf(publicURL string, in *incidents.Incident) string {
+	if in.Page != "" {
+		return pageAt(publicURL, in.Page)
+	}
+	return linkToIncident(publicURL, in.ID)
+}
+
 // linkToIncident returns the incident's address on the dashboard, or "" if the dashboard has no public URL.
 func linkToIncident(publicURL, id string) string {
 	return pageAt(publicURL, "/?incident="+url.QueryEscape(id))
@@ -47,12 +55,18 @@ func linkToIncident(publicURL, id string) string {
 // incidentNotice returns the notice for an incident event.
 func incidentNotice(e *cloudEvent[incidents.Incident], o origin) notice {
 	in := e.Data
-	n := notice{Title: in.Title, Foot: "incident " + in.ID, Link: linkToIncident(o.publicURL, in.ID),
+	n := notice{Title: in.Title, Foot: "incident " + in.ID, Link: linkOf(o.publicURL, in),
 		LinkText: "Open the incident"}
+	if in.Page != "" {
+		n.LinkText = "Open Pipeline"
+	}
 	summary, advice := spellPeriod(prose(in.Summary)), incidentAdvice(in)
 	switch {
 	case in.Decision != nil:
 		n.Title, advice = "Not a problem: "+in.Title, ""
+	case in.MergedInto != "": // the problem goes on, so this must not read as good news
+		n.Title, advice = "Merged into a wider incident: "+in.Title, ""
+		n.Link = linkToIncident(o.publicURL, in.MergedInto)
 	case e.Type == incidents.TypeResolved:
 		n.Title, advice = "Resolved: "+in.Title, ""
 		if in.Monitor != "" || in.Metric == "" && in.Kind != string(normal.Silent) { // these are in the present tense
@@ -110,6 +124,9 @@ func incidentFields(in *incidents.Incident, o origin) []field {
 	}
 	add("Just before", before)
 	add("Just after", after)
+	if in.Acknowledged != nil {
+		add("Acknowledged by", cmp.Or(in.Acknowledged.Author, "unknown"))
+	}
 	if in.Decision != nil {
 		add("Dismissed by", cmp.Or(in.Decision.Author, "unknown")+" ("+in.Decision.Reason+")")
 	}
@@ -121,6 +138,8 @@ func incidentAdvice(in *incidents.Incident) string {
 	switch kind := normal.Kind(in.Kind); {
 	case kind == normal.Failing || in.Actual.Failed > 0:
 		return "Check your payment provider's status page and your latest changes to the checkout, and try to pay yourself."
+	case in.Page != "":
+		return "Open Pipeline in weir, or run weir doctor. Until this is fixed, figures and fraud checks may lack events."
 	case in.Monitor != "":
 		return "Look at the chart and the orders behind it. If this is expected, dismiss the incident, or change the monitor."
 	case kind == normal.Cheap:
@@ -172,7 +191,7 @@ func (f *firing) incident(partition int32, key string, value []byte, written, no
 	}
 	var open, ended []*firingAlert
 	if in != nil && f.receiver.isSevere(in.Severity) {
-		one := &firingAlert{prometheusAlert: prometheusIncident(in, linkToIncident(f.publicURL, in.ID))}
+		one := &firingAlert{prometheusAlert: prometheusIncident(in, linkOf(f.publicURL, in))}
 		if fires {
 			open = append(open, one)
 		} else if !p.caughtUp() && now.Sub(written) <= resolvedFor { // the previous owner may not have sent it

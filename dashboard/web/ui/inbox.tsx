@@ -63,7 +63,8 @@ export function setHidden(ids: string[]) {
 
 /** All suggestions, including hidden ones. */
 export const suggestions = computed((): Suggestion[] => {
-  const n = deadLetters.value
+  const hasIncident = incidentList.value.data?.incidents.some(i => i.page && i.metric === 'weir_dead_letters')
+  const n = hasIncident ? 0 : deadLetters.value // the incident says it already
   const title = `${plural(n, 'event')} couldn’t be processed`
   const dead: Suggestion = { id: 'dead:' + n, kind: 'dead', title, text: 'No figure or rule counts them.' }
   // Rules skip imported orders, so it doesn't matter yet what they lack.

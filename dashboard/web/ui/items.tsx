@@ -16,6 +16,7 @@ import { silencedText } from './silenced.js'
 import { lazy } from './lazy.js'
 
 export const Silence = lazy(() => import('./silence.js').then(m => m.Silence))
+export const Acknowledge = lazy(() => import('./acknowledge.js').then(m => m.Acknowledge))
 
 export function Heading(props: { id?: string; title: string; note?: ComponentChildren; children?: ComponentChildren }) {
   return (
@@ -35,13 +36,15 @@ interface ItemProps {
   title: string
   href: string
   text: ComponentChildren
+  /** A further paragraph. */
+  below?: ComponentChildren
   figure?: ComponentChildren
   note?: ComponentChildren
   /** Buttons. */
   children?: ComponentChildren
 }
 
-export const Item = ({ severity, icon = 'check', title, href, text, figure, note, children }: ItemProps) => (
+export const Item = ({ severity, icon = 'check', title, href, text, below, figure, note, children }: ItemProps) => (
   <li class="item">
     <span title={severity || undefined}>
       {severity ? <Severity of={severity} bare /> : <Icon name={icon} />}
@@ -52,6 +55,7 @@ export const Item = ({ severity, icon = 'check', title, href, text, figure, note
         {title}
       </a>
       <p class="sm muted">{text}</p>
+      {below}
     </div>
     {(figure || note) && (
       <div class="item-figure">
@@ -82,14 +86,36 @@ export const incidentLink = (i: api.Incident) => '/?' + query({ incident: i.id }
 /** Reports whether an incident is about weir's own view of the shop, and so says nothing about sales. */
 export const isOfConnection = (i: api.Incident) => i.kind === 'connection'
 
+/** Reports whether an incident comes from a monitor on weir itself. It says nothing about sales either. */
+export const isOfPipeline = (i: api.Incident) => i.kind === 'pipeline'
+
+/** Says who has acknowledged an incident, with their note. */
+export function Acknowledged({ of }: { of?: api.Incident }) {
+  if (!of?.acknowledged) return null
+  const { author, time, note } = of.acknowledged
+  return (
+    <p class="item-acknowledged sm">
+      <Icon name="check" size="12" />
+      Acknowledged by <bdi>{author || 'someone'}</bdi> {when(Date.parse(time))}
+      {note && (
+        <>
+          : <bdi class="b">{note}</bdi>
+        </>
+      )}
+    </p>
+  )
+}
+
 export function IncidentItem({ of: i, children }: { of: api.Incident; children?: ComponentChildren }) {
   const since = Date.parse(i.since)
   const lost = totalLoss([i])
   const state = i.decision
     ? `Not a problem, says ${i.decision.author}`
-    : i.ended_at
-      ? 'Resolved after ' + f.durationText((Date.parse(i.ended_at) - since) / 1000)
-      : 'Open'
+    : i.merged_into
+      ? 'Merged'
+      : i.ended_at
+        ? 'Resolved after ' + f.durationText((Date.parse(i.ended_at) - since) / 1000)
+        : 'Open'
   const isOpen = i.status === 'open'
   const isUrgent = isOpen && !i.silence
   const quiet = i.silence && !children ? silencedText(i.silence) + ' · ' : ''
@@ -98,8 +124,9 @@ export function IncidentItem({ of: i, children }: { of: api.Incident; children?:
       severity={isUrgent && i.severity}
       icon={i.silence && 'clock'}
       title={i.title}
-      href={isOpen && isOfConnection(i) && hasRole('admin') ? '/connect' : incidentLink(i)}
+      href={isOpen && isOfConnection(i) && hasRole('admin') ? '/connect' : (isOpen && i.page) || incidentLink(i)}
       text={(isOpen ? quiet : `${f.day(since, true)} · ${state} · `) + summaryOf(i)}
+      below={<Acknowledged of={i} />}
       figure={
         lost && (
           <>
@@ -175,7 +202,12 @@ export function IncidentHistory({ monitor }: { monitor?: string }) {
             <ul>
               {all.map(i => (
                 <IncidentItem key={i.id} of={i}>
-                  {!monitor && i.status === 'open' && <Silence incident={i} />}
+                  {i.status === 'open' && (
+                    <>
+                      <Acknowledge incident={i} />
+                      {!monitor && <Silence incident={i} />}
+                    </>
+                  )}
                 </IncidentItem>
               ))}
             </ul>

@@ -12,6 +12,7 @@ import { plural, prose } from '../say.js'
 import { BandChart } from './band.js'
 import { titleOf } from './figures.js'
 import { nameOf } from './names.js'
+import { vitalOf } from './vitals.js'
 
 export type Monitor = Pick<
   api.CurrentMonitor,
@@ -46,7 +47,7 @@ export function subjectOf({ metric, where, quantile }: Pick<Monitor, 'metric' | 
       .replaceAll('%2C', ',')
       .replaceAll('%25', '%'),
   )
-  const name = titleOf(metric)
+  const name = vitalOf(metric)?.name ?? titleOf(metric)
   const details = quantile ? ['p' + +(quantile * 100).toFixed(2), ...filters] : filters
   return details.length ? `${name} (${details.join(', ')})` : name
 }
@@ -54,7 +55,8 @@ export function subjectOf({ metric, where, quantile }: Pick<Monitor, 'metric' | 
 export const conditionOf = (m: Monitor) => [CONDITIONS[m.when] ?? m.when, m.limit].filter(Boolean).join(' ')
 
 /** Returns the words before a monitor's period. A backlog is measured as it is now, so there the period is an age. */
-export const periodWords = (metric: string) => (figureOf(metric)?.stock ? 'in orders older than' : 'over the past')
+export const periodWords = (metric: string) =>
+  vitalOf(metric)?.during ?? (figureOf(metric)?.stock ? 'in orders older than' : 'over the past')
 
 interface Outcome {
   yaml?: string

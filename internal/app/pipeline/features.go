@@ -36,7 +36,8 @@ func (s *Server) features(c *core.Server) ([]route.Feature, error) {
 		return nil, err
 	}
 	stores := connections.NewFeature(c, events, holder, woocommerce.Provider, stripe.Provider, shopify.Provider)
-	incidents, detected := figures.NewIncidents(c, stores.Problems)
+	imports, imported := register.NewFeature(c, events, verdicts.Stream.CountedAt)
+	incidents, detected := figures.NewIncidents(c, stores.Problems, imported)
 	statuses, answered := fraud.NewStatuses(c, verdicts, detected.Leads)
 	checkout, err := fraud.NewCheckout(c, events, verdicts.Judge, answered)
 	if err != nil {
@@ -45,7 +46,6 @@ func (s *Server) features(c *core.Server) ([]route.Feature, error) {
 	ledger, results := fraud.NewLedger(c, checkout.Records)
 	cases := fraud.NewCases(c)
 	decisions := fraud.NewDecisions(c, cases, verdicts.Enforcers)
-	imports, imported := register.NewFeature(c, events, verdicts.Stream.CountedAt)
 	orders, orderRows := figures.NewOrders(c, verdicts.Judge, cases.Queue.Cases, decisions.Labels)
 	boards, arranged := figures.NewBoards(c)
 	s.Demo = demoshop.NewFeature(c, checkout.Service, verdicts.Judge, cases, decisions, arranged)

@@ -102,6 +102,20 @@ func (s *Service) UnfinishedSince() (newest time.Time) {
 	return newest
 }
 
+// LatestSince returns when the newest import or undo began, finished or not. It is zero if there is none.
+func (s *Service) LatestSince() (newest time.Time) {
+	for _, e := range s.store.all() {
+		began := e.At
+		if e.undo != nil {
+			began = e.undo.At
+		}
+		if began.After(newest) {
+			newest = began
+		}
+	}
+	return newest
+}
+
 // describe returns an import's record as clients see it.
 func (s *Service) describe(e entry) imports.Record {
 	r := e.Record

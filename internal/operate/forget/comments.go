@@ -68,11 +68,36 @@ func withoutTitles(search *erasure.Search, record *kgo.Record) *kgo.Record {
 	return &kgo.Record{Topic: record.Topic, Partition: record.Partition, Key: record.Key, Value: value}
 }
 
-// marks removes the customer from the texts of marks and incidents, and lists the marks in which the id may mean
-// something else.
+// withoutNote returns an acknowledgement's record without the customer, or nil if its note doesn't mention them. It
+// also reports whether the id remains as a word that may mean something else.
+func withoutNote(search *erasure.Search, record *kgo.Record, a *incidents.IncidentAcknowledgement,
+) (_ *kgo.Record, isUnsure bool) {
+	was := a.Note
+	a.Note = search.Without(was)
+	isUnsure = search.HasAsWord(a.Note)
+	if a.Note == was {
+		return nil, isUnsure
+	}
+	value, _ := json.Marshal(a) // on failure, the acknowledgement is deleted instead
+	return &kgo.Record{Topic: record.Topic, Partition: record.Partition, Key: record.Key, Value: value}, isUnsure
+}
+
+// marks removes the customer from the texts of marks, incidents and their acknowledgements, and lists the marks and
+// notes in which the id may mean something else.
 func (j *job) marks(ctx context.Context, topic string) error {
 	search, unsure := j.request.Search(), map[string]bool{}
+	unsureNotes := map[string]bool{} // by incident
 	err := j.overwrite(ctx, topic, func(record *kgo.Record) *kgo.Record {
+		incident, acknowledgement := incidents.AcknowledgementOf(string(record.Key), record.Value)
+		delete(unsureNotes, incident)
+		if acknowledgement != nil {
+			anonymous, isUnsure := withoutNote(search, record, acknowledgement)
+			if isUnsure {
+				unsureNotes[incident] = true
+			}
+			return anonymous
+		}
+
 		id, mark := incidents.MarkOf(string(record.Key), record.Value)
 		if delete(unsure, id); mark == nil {
 			return withoutTitles(search, record)
@@ -91,6 +116,11 @@ func (j *job) marks(ctx context.Context, topic string) error {
 		j.out.Elsewhere = append(j.out.Elsewhere, Left{Where: "marks", How: "DELETE /v1/marks/{id}",
 			Why: "the id appears as a word or number that may mean something else: " +
 				firstIDs(slices.Collect(maps.Keys(unsure)))})
+	}
+	if len(unsureNotes) > 0 {
+		j.out.Elsewhere = append(j.out.Elsewhere, Left{Where: "notes on incidents", How: "weir incidents unacknowledge ID",
+			Why: "the id appears as a word or number that may mean something else: " +
+				firstIDs(slices.Collect(maps.Keys(unsureNotes)))})
 	}
 	return err
 }

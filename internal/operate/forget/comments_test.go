@@ -69,3 +69,17 @@ func TestMarksAndIncidentsLoseTheCustomersAddress(t *testing.T) {
 		t.Errorf("receipt: %+v, %v", j.out, err)
 	}
 }
+
+func TestNotesOnIncidentsLoseTheIDOrAreListed(t *testing.T) {
+	e, topic := start(t, topology.Incidents, 1)
+	note := func(id, text string) *kgo.Record {
+		return &kgo.Record{Key: []byte("acknowledgement:" + id), Value: []byte(`{"note":"` + text + `"}`)}
+	}
+	e.produce(t, topic, note("i-1", "calling customer 48213"), note("i-2", "build 48213"), note("i-3", "48213"),
+		&kgo.Record{Key: []byte("acknowledgement:i-3")})
+	j := &job{eraser: e, request: &erasure.Request{Customer: "48213", Stand: "NAME"}, out: new(Receipt)}
+	if err := j.marks(t.Context(), topic); err != nil || len(j.out.Changed) != 1 || j.out.Changed[0].Records != 1 ||
+		len(j.out.Elsewhere) != 1 || !strings.HasSuffix(j.out.Elsewhere[0].Why, ": i-2") {
+		t.Errorf("receipt: %+v, %v", j.out, err)
+	}
+}

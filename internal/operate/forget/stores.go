@@ -62,6 +62,7 @@ var stores = []store{
 		internal/fraud/rules.stats topology/access topology/broker
 		topology/client topology/enrich topology/products topology/registry views/route.clientLimiter
 		internal/figures/questions.overviewCache views.linkPace views/monitors.Watcher
+		internal/figures/vitals
 		views/assessments.waiting views/coverage views/election views/ledger.Service views/ledger.Watcher
 		views/ledger.queriedCounts
 		views/live.batches views/live.meter internal/support/fair

@@ -22,7 +22,7 @@ import {
   toDo,
 } from '../../ui/inbox.js'
 import type { Suggestion } from '../../ui/inbox.js'
-import { IncidentHistory, IncidentItem, Item, Silence } from '../../ui/items.js'
+import { Acknowledge, IncidentHistory, IncidentItem, Item, Silence } from '../../ui/items.js'
 import { KINDS, type Kind } from './queue.js'
 import { StuckItem, useStuck } from './stuck.js'
 
@@ -68,6 +68,7 @@ export function OpenIncidents() {
     <Section title="Open incidents">
       {incidents.map(i => (
         <IncidentItem key={i.id} of={i}>
+          <Acknowledge incident={i} />
           <Silence incident={i} />
         </IncidentItem>
       ))}

@@ -6,8 +6,8 @@ import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
 import { Asked, Panel, Pill, State } from '../../parts.js'
 import { facts } from '../../range.js'
-import { route, to } from '../../router.js'
-import { AlertMe } from '../../ui/metric/alertme.js'
+import { route, set, to } from '../../router.js'
+import { AlertDialog, AlertMe } from '../../ui/metric/alertme.js'
 import { Apply, Conflict, EditButtons, Removed, Text, Versions, useDefinition } from '../../ui/definition.js'
 import type { Subject } from '../../ui/definition.js'
 import { SALES, isOffered, shown, titleOf } from '../../ui/figures.js'
@@ -16,6 +16,7 @@ import { IncidentHistory, Item } from '../../ui/items.js'
 import { AddToBoard } from '../../ui/metric/addtoboard.js'
 import { NoReceiver, Preview, conditionOf, periodWords, spanWord, subjectOf, usePreview } from '../../ui/monitor.js'
 import { Silence } from '../../ui/silence.js'
+import { VITALS, vitalOf } from '../../ui/vitals.js'
 import { withKeys } from '../../ui/yaml.js'
 import { TOPICS, isDetail, topicOf } from '../../ui/topics.js'
 import { hasRole } from '../../session.js'
@@ -51,7 +52,7 @@ function Status({ m }: { m: api.CurrentMonitor }) {
   if (!open) return null
   if (open.incidents.some(i => i.monitor === m.id)) return <Pill of={['bad', 'Incident open', 'bell']} />
   if (silenced.value.some(i => i.monitor === m.id)) return <Pill of={['', 'Incident open', 'bell']} />
-  const checked = open.state !== 'behind' && open.state !== 'no_data'
+  const checked = vitalOf(m.metric) || (open.state !== 'behind' && open.state !== 'no_data')
   return <Pill of={checked ? ['', 'No incident'] : ['info', 'Waiting for data', 'clock']} />
 }
 
@@ -69,12 +70,14 @@ function List() {
         <span class="sp"></span>
         {hasRole('analyst') && <New />}
       </div>
+      {answer.data && <Linked all={all} onSaved={answer.reload} />}
       <div class="grid">
         <Panel id="p-monitors" title="Your monitors" controls={<Silence />} span={12}>
           <Asked of={answer}>
             {all.length === 0 ? (
               <State icon="bell" title="No monitors yet">
-                weir already watches orders, payments and parcels.
+                weir already watches orders, payments and parcels. Add a monitor for a limit of your own, or for weir
+                itself.
               </State>
             ) : (
               <ul class="monitor-list">
@@ -101,6 +104,15 @@ function List() {
   )
 }
 
+/** Opens the dialog for the figure about weir that the address names. A second monitor would notify people twice. */
+function Linked({ all, onSaved }: { all: api.CurrentMonitor[]; onSaved: () => void }) {
+  const metric = route.value.params.get('new') ?? ''
+  if (!vitalOf(metric)) return null
+  if (!hasRole('analyst')) return <p class="muted monitor-denied">Ask an analyst or an admin to add this monitor.</p>
+  const saved = all.find(m => m.metric === metric)
+  return <AlertDialog key={metric} {...{ metric, saved, onSaved }} onClose={() => set({ new: '' })} />
+}
+
 /** Renders the ways to add a monitor: the dialog for a chosen figure, or YAML. */
 function New() {
   const metrics: api.MetricInfo[] = useAsk('/v1/metrics').data?.metrics ?? []
@@ -109,7 +121,8 @@ function New() {
     .filter(name => isOffered(name) && !isDetail(name))
     .sort((a, b) => Number(b === SALES) - Number(a === SALES) || titleOf(a).localeCompare(titleOf(b)))
   const [chosen, choose] = useState('')
-  const metric = [chosen, shown(SALES)].find(name => names.includes(name)) ?? names[0]
+  const vitals = Object.keys(VITALS).filter(vitalOf)
+  const metric = [chosen, shown(SALES)].find(name => names.includes(name) || vitals.includes(name)) ?? names[0]
   return (
     <div class="monitor-new">
       {metric && (
@@ -120,6 +133,11 @@ function New() {
                 {names.map(name => topicOf(name) === topic && <option value={name}>{titleOf(name)}</option>)}
               </optgroup>
             ))}
+            <optgroup label="weir itself">
+              {vitals.map(name => (
+                <option value={name}>{VITALS[name].name}</option>
+              ))}
+            </optgroup>
           </select>
           <AlertMe metric={metric} />
         </>

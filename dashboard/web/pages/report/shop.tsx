@@ -64,7 +64,7 @@ export function Incidents({ of: { from, to } }: { of: api.Ledger }) {
   const startOf = (i: api.Incident) => Date.parse(i.since)
   const endOf = (i: api.Incident) => (i.ended_at ? Date.parse(i.ended_at) : Infinity)
   const all = (answer.data.incidents as api.Incident[])
-    .filter(i => !i.decision && startOf(i) < Date.parse(to) && endOf(i) > Date.parse(from))
+    .filter(i => !i.decision && !i.merged_into && startOf(i) < Date.parse(to) && endOf(i) > Date.parse(from))
     .sort((a, b) => Number(b.lost?.amount ?? 0) - Number(a.lost?.amount ?? 0))
   return (
     <section class="report-incidents">

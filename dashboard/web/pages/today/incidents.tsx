@@ -9,7 +9,15 @@ import { Dialog, sentenceOf } from '../../parts.js'
 import { to } from '../../router.js'
 import { plural } from '../../say.js'
 import { AlertMe } from '../../ui/metric/alertme.js'
-import { Silence, estimate, isOfConnection, summaryOf } from '../../ui/items.js'
+import {
+  Acknowledge,
+  Acknowledged,
+  Silence,
+  estimate,
+  isOfConnection,
+  isOfPipeline,
+  summaryOf,
+} from '../../ui/items.js'
 import { exploreLink, ordersLink } from '../../links.js'
 import { hasRole } from '../../session.js'
 import { IncidentChart, isCharted } from './charts.js'
@@ -72,18 +80,27 @@ export function IncidentRow({ incident, day, chosen, onChange }: Props) {
           {isConnection ? (
             incident.title
           ) : (
-            <a class="plain" href={exploreLink({ metric, where: labels, from, to: incident.ended_at })}>
+            <a
+              class="plain"
+              href={incident.page ?? exploreLink({ metric, where: labels, from, to: incident.ended_at })}
+            >
               {incident.title}
             </a>
           )}
         </h3>
         <p>{summaryOf(incident)}</p>
+        <Acknowledged of={incident} />
         <Evidence incident={incident} day={day} />
         <div class="today-actions">
           {incident.orders && (
             <a class="btn s" href={'/orders?' + incident.orders}>
               <Icon name="list" size="12" />
               Show {total == null ? 'orders' : plural(total, 'order')}
+            </a>
+          )}
+          {incident.page && (
+            <a class="btn s" href={incident.page}>
+              Open Pipeline
             </a>
           )}
           {incident.monitor ? (
@@ -100,11 +117,14 @@ export function IncidentRow({ incident, day, chosen, onChange }: Props) {
           ) : (
             <AlertMe metric={metric} where={labels} />
           )}
+          {status === 'open' && <Acknowledge incident={incident} />}
           {status === 'open' && <Silence incident={incident} />}
           {hasRole('analyst') && status === 'open' && (
             <button
               class="btn s ghost"
-              onClick={() => (isConnection ? decide('not_a_problem', 'other') : setAsking(true))}
+              onClick={() =>
+                isConnection || isOfPipeline(incident) ? decide('not_a_problem', 'other') : setAsking(true)
+              }
             >
               Not a problem
             </button>

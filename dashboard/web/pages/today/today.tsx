@@ -13,7 +13,7 @@ import { catalogue, fresh, metricOf } from '../../store.js'
 import { Unchecked } from '../../ui/caveats.js'
 import { OrderFeed } from '../../ui/feed.js'
 import { hasCases, openIncidents, silenced } from '../../ui/inbox.js'
-import { Heading, IncidentItem, isOfConnection } from '../../ui/items.js'
+import { Heading, IncidentItem, isOfConnection, isOfPipeline } from '../../ui/items.js'
 import { lazy } from '../../ui/lazy.js'
 import { hasOrders } from '../../ui/noorders.js'
 import { hasRole } from '../../session.js'
@@ -76,7 +76,7 @@ export function Today() {
 /** Stands in for the report until there are orders, and weir knows how far they reach. */
 function Wait() {
   const isEmpty = loaded.value == null && !hasOrders()
-  const problems = openIncidents.value.data?.incidents.filter(isOfConnection) ?? []
+  const problems = openIncidents.value.data?.incidents.filter(i => isOfConnection(i) || isOfPipeline(i)) ?? []
   const connect = hasRole('admin') && (
     <a class="btn pri" href="/connect">
       <Icon name="plug" />
@@ -132,8 +132,8 @@ function Report(props: Props) {
   const chosen = route.value.params.get('show')
   const byDay = hasDays(day) && (chosen ? chosen === 'days' : isSmall)
   const start = byDay ? startOfDays(day) : day.start
-  const open = list?.incidents ?? []
-  const listed = [...open, ...silenced.value]
+  const open = list?.incidents.filter(i => !isOfPipeline(i)) ?? []
+  const listed = [...(list?.incidents ?? []), ...silenced.value]
   const id = route.value.params.get('incident')
   const closed = id && !isWall() && !listed.some(i => i.id === id)
   const linked = useLive(closed ? '/v1/incidents/' + encodeURIComponent(id) : null)
@@ -150,7 +150,7 @@ function Report(props: Props) {
   )
   const { labels = [] } = metricOf(SUCCESS) ?? {}
   const matrix = totals[SUCCESS]?.isShown && labels.includes('country') && labels.includes('method')
-  const isAlarmed = list?.state === 'below_normal' && (open.length > 0 || !listed.length)
+  const isAlarmed = list?.state === 'below_normal' && (open.length > 0 || listed.every(isOfPipeline))
   const allOrders = (
     <a class="link sm" href="/orders">
       All orders

@@ -13,14 +13,15 @@ import { fresh, openedAt } from '../../store.js'
 import { ordersLink } from '../../links.js'
 import { hasRole } from '../../session.js'
 import { silenced } from '../../ui/inbox.js'
-import { incidentLink, isOfConnection, totalLoss } from '../../ui/items.js'
+import { Acknowledged, incidentLink, isOfConnection, isOfPipeline, totalLoss } from '../../ui/items.js'
 import { silencedText } from '../../ui/silenced.js'
 import { SALES, isUnpaid, shown } from '../../ui/figures.js'
 import { nameOf } from '../../ui/names.js'
 import { WallButton, isWall } from '../../ui/wall.js'
 import { shop } from '../../shop.js'
 import { endedBefore } from './resolved.js'
-import { type Day, HOUR, MANY_TIMES, SUCCESS, type Totals, isNamed, iso, timeOn, weekdayOf } from './figures.js'
+import { type Day, HOUR, SUCCESS, type Totals, isNamed, iso, timeOn, weekdayOf } from './figures.js'
+import { paceOf } from './pace.js'
 import { isBeyondChance, reasonForFailures } from './reasons.js'
 import { usePayments } from './recent.js'
 
@@ -85,7 +86,7 @@ function judge({ list, day, resolved, totals, isSmall }: Props, recent: ReturnTy
     return { tone, icon: 'warn', state: 'Needs attention', headline: headlineOf(worst), text, incident: worst }
   }
   const last = Math.min(Date.parse(facts.value?.last_order ?? '') || day.now, day.now)
-  const [quiet] = silenced.value
+  const quiet = silenced.value.find(i => !isOfPipeline(i))
   if (quiet && !list.incidents.length) {
     const [state, text] = [silencedText(quiet.silence!), prose(quiet.summary)]
     return { tone: 'muted', icon: 'bell', state, headline: headlineOf(quiet), text, incident: quiet }
@@ -114,8 +115,7 @@ function judge({ list, day, resolved, totals, isSmall }: Props, recent: ReturnTy
       {normal && `On ${weekdayOf(to)}s, this hour brings ${f.number(normal.low)} to ${f.number(normal.high)}. `}
     </>
   )
-  const off = normal?.mid ? f.percent(Math.abs(actual / normal.mid - 1), 0) : ''
-  const low = !!off && actual < normal!.low
+  const pace = paceOf(actual, normal)
   const [worst] = list.incidents
   if (worst) {
     const text = (
@@ -137,7 +137,7 @@ function judge({ list, day, resolved, totals, isSmall }: Props, recent: ReturnTy
     const text = `${f.number(recent.succeeded)} of ${latest} succeeded.${tested}`
     return { ...failing, headline: withError('Most payments are failing', recent.error), text }
   }
-  const today = resolved.filter(i => !endedBefore(day, i) && !isOfConnection(i))
+  const today = resolved.filter(i => !endedBefore(day, i) && !isOfConnection(i) && !isOfPipeline(i))
   const reason = reasonForFailures(payments, today)
   if (payments && reason === 'unknown') {
     const usual = `Normally ${f.percentText(payments.normal_share, 0)} do.`
@@ -156,14 +156,14 @@ function judge({ list, day, resolved, totals, isSmall }: Props, recent: ReturnTy
     )
     return { tone: 'muted', icon: 'clock', state: 'Learning', headline: 'Too early to say what’s normal', text }
   }
-  if (low) {
+  if (pace?.isLow) {
     const chance = list.state === 'below_normal' ? '' : ', and about one hour in ten is low by chance'
     const text = (
       <>
         {hour}No part of the shop stands out{chance}.
       </>
     )
-    return { tone: 'warn', icon: 'dn', state: 'Below normal', headline: `Orders are ${off}% below normal`, text }
+    return { tone: 'warn', icon: 'dn', state: 'Below normal', headline: pace.headline, text }
   }
   const lows = Object.values(totals).filter(one => one.isShown && one.isLow)
   const why = (one: Totals[string]) =>
@@ -188,11 +188,7 @@ function judge({ list, day, resolved, totals, isSmall }: Props, recent: ReturnTy
     const headline = `So far, today is far below normal in ${far.title.toLowerCase()}`
     return { tone: 'warn', icon: 'dn', state: 'Below normal', headline, text }
   }
-  if (off && actual > normal!.high) {
-    const times = actual / normal!.mid
-    const headline = `Orders are ${times >= MANY_TIMES ? f.number(times) + ' times' : off + '% above'} normal`
-    return { tone: 'good', icon: 'up', state: 'Above normal', headline, text }
-  }
+  if (pace) return { tone: 'good', icon: 'up', state: 'Above normal', headline: pace.headline, text }
   const ended = Math.max(...today.filter(i => !i.decision).map(i => Date.parse(i.ended_at!)))
   const headline =
     ended >= day.start
@@ -204,8 +200,13 @@ function judge({ list, day, resolved, totals, isSmall }: Props, recent: ReturnTy
 }
 
 /** Replaces good or neutral news while weir isn't working. Bad news about the shop matters more, and stays. */
-function despite(trouble: string | undefined, words: Words): Words {
-  if (!trouble || words.tone === 'bad') return words
+function despite(trouble: string | undefined, incident: api.Incident | undefined, words: Words): Words {
+  if (words.tone === 'bad') return words
+  if (incident) {
+    const text = prose(incident.summary)
+    return { tone: 'warn', icon: 'warn', state: 'Needs attention', headline: incident.title, text, incident }
+  }
+  if (!trouble) return words
   const text = (
     <>
       {trouble} See{' '}
@@ -257,13 +258,14 @@ interface Props {
 }
 
 export function Verdict(props: Props) {
-  const { day, list, resolved, totals, trouble } = props
+  const { day, resolved, totals, trouble } = props
+  const list = props.list && { ...props.list, incidents: props.list.incidents.filter(i => !isOfPipeline(i)) }
   const [isOpen, setOpen] = useState(false)
   // Failures during an incident that has ended are no news.
   const recent = usePayments(
     Math.max(0, ...resolved.filter(i => i.kind === 'failing').map(i => Date.parse(i.ended_at!))),
   )
-  const earlier = resolved.filter(i => !i.decision)
+  const earlier = resolved.filter(i => !i.decision && !i.merged_into)
   const cost = totalLoss(earlier)
   const metric = shown(SALES)
   const { title, text: total, answer } = totals[metric]
@@ -272,7 +274,7 @@ export function Verdict(props: Props) {
   const loading = list?.state === 'behind' && list.meta.lag_records > 0
   const ofShop: Words =
     !isOver || loading || list?.incidents.some(isOfConnection)
-      ? judge(props, recent)
+      ? judge({ ...props, list }, recent)
       : {
           tone: list?.state === 'no_data' ? 'warn' : 'muted',
           icon: 'clock',
@@ -285,7 +287,7 @@ export function Verdict(props: Props) {
                 : `${title} ${metric === SALES ? 'were' : 'was'} ${total} on ${date}`,
           text: facts.value?.partial ? 'This page may still move on to a later day.' : <OnlyHistory day={day} />,
         }
-  const words = despite(trouble, ofShop)
+  const words = despite(trouble, props.list?.incidents.find(isOfPipeline), ofShop)
   const when = day.past ? 'that day' : earlier.some(i => endedBefore(day, i)) ? 'in the past 24 hours' : 'earlier today'
   return (
     <section class="today-verdict" aria-labelledby="verdict">
@@ -320,6 +322,7 @@ export function Verdict(props: Props) {
           </div>
         </>
       )}
+      <Acknowledged of={words.incident} />
     </section>
   )
 }

@@ -1,5 +1,5 @@
 // The dialog that creates or edits a monitor: a short form, with its preview.
-import { useState } from 'preact/hooks'
+import { useEffect, useState } from 'preact/hooks'
 import type * as api from 'weir/api'
 import { ask, useAsk } from '../../api.js'
 import { zoneWord } from '../../format.js'
@@ -25,6 +25,7 @@ import {
   usePreview,
 } from '../monitor.js'
 import type { Monitor } from '../monitor.js'
+import { vitalOf } from '../vitals.js'
 import { freeId, withKeys } from '../yaml.js'
 import { shop } from '../../shop.js'
 
@@ -49,7 +50,7 @@ const MAX_TITLE = 120
 /** Describes a figure with the fields that a monitor can filter it by. Those are never personal. */
 function describe(name: string) {
   const figure = figureOf(name)
-  const metric = { name, windows: [], ...figure, ...metricOf(name) } as Metric
+  const metric = { name, windows: [], unit: vitalOf(name)?.unit, ...figure, ...metricOf(name) } as Metric
   const isImpersonal = (field: string) => !fieldIn(metric, field)?.personal
   return { ...metric, labels: (metric.labels ?? []).filter(isImpersonal), fields: figure?.fields.filter(isImpersonal) }
 }
@@ -66,9 +67,11 @@ export function AlertDialog({ metric, where = {}, onClose, ...props }: Watched &
   return (
     <Dialog title={saved ? 'Edit monitor' : 'Monitor this'} onClose={onClose} wide>
       <div class="col form">
-        <div class="chips wrap" role="group" aria-label="Filters">
-          <Filters metric={view.metric} where={filters} onChange={setFilters} />
-        </div>
+        {!vitalOf(metric) && (
+          <div class="chips wrap" role="group" aria-label="Filters">
+            <Filters metric={view.metric} where={filters} onChange={setFilters} />
+          </div>
+        )}
         <Form
           view={view}
           quantile={saved?.quantile ?? props.quantile}
@@ -87,7 +90,7 @@ function yamlOf(fields: object, saved?: api.CurrentMonitor) {
   return withKeys(saved?.text ?? '', Object.fromEntries(Object.entries(fields).filter(differs)))
 }
 
-const defaultTitle = (m: Monitor) => `${subjectOf(m)} ${conditionOf(m)}`.slice(0, MAX_TITLE)
+const defaultTitle = (m: Monitor) => vitalOf(m.metric)?.title ?? `${subjectOf(m)} ${conditionOf(m)}`.slice(0, MAX_TITLE)
 
 function TimeOfDay(props: { label: string; value: string; required: boolean; onInput: (value: string) => void }) {
   const { label, value, required, onInput } = props
@@ -107,12 +110,16 @@ function Form({ view: { metric: info, where, worse }, quantile, saved, onSaved, 
   const book = useAsk('/v1/monitors')
   const metric = info.name
   const { stock, normal } = figureOf(metric) ?? { normal: true }
+  const vital = vitalOf(metric)
   const conditions = Object.entries(CONDITIONS).filter(([name]) => normal || !name.endsWith('_normal'))
-  const [when, setWhen] = useState(saved?.when ?? (worse === 'up' ? 'above' : 'below') + (normal ? '_normal' : ''))
+  const [when, setWhen] = useState(
+    vital?.when ?? saved?.when ?? (worse === 'up' ? 'above' : 'below') + (normal ? '_normal' : ''),
+  )
   const asTyped = (text = '') => (info.unit === 'ratio' && +text ? +(+text * 100).toPrecision(12) + '%' : text)
-  const [limit, setLimit] = useState(asTyped(saved?.limit))
+  const [limit, setLimit] = useState(asTyped(saved?.limit ?? (vital && (vital.limit ?? '1'))))
+  const [awaitsValue, setAwaitsValue] = useState(!saved && !!vital && !vital.limit)
   const [recovery, setRecovery] = useState(asTyped(saved?.recovery_limit))
-  const [period, setPeriod] = useState(saved?.for ?? (stock ? '2d' : '1h'))
+  const [period, setPeriod] = useState(saved?.for ?? vital?.for ?? (stock ? '2d' : '1h'))
   const quiet = saved?.quiet_hours?.split('-').map(time => time.trim().padStart(5, '0')) ?? ['', '']
   const [quietFrom, setQuietFrom] = useState(quiet[0])
   const [quietTo, setQuietTo] = useState(quiet[1])
@@ -120,7 +127,7 @@ function Form({ view: { metric: info, where, worse }, quantile, saved, onSaved, 
   const [saving, setSaving] = useState(false)
   const [failure, setFailure] = useState('')
   const fixed = when === 'below' || when === 'above'
-  const usual = stock ? AGES : fixed ? [...PERIODS, ...LONG_PERIODS] : PERIODS
+  const usual = vital?.periods ?? (stock ? AGES : fixed ? [...PERIODS, ...LONG_PERIODS] : PERIODS)
   const periods = saved && !usual.includes(saved.for) ? [saved.for, ...usual] : usual
   // Charts show ratios as percentages, so a bare number is one too.
   const asLimit = (text: string) => (fixed ? text.trim().replace(/^[\d.]+$/, info.unit === 'ratio' ? '$&%' : '$&') : '')
@@ -136,6 +143,11 @@ function Form({ view: { metric: info, where, worse }, quantile, saved, onSaved, 
   }
   const complete = !fixed || monitor.limit !== ''
   const preview = usePreview(complete ? yamlOf(monitor, saved) : '')
+  useEffect(() => {
+    if (!awaitsValue || preview.pending) return
+    setLimit(String(preview.tested?.points[0]?.value || 1))
+    setAwaitsValue(false)
+  }, [awaitsValue, preview.pending])
   const name = title ?? defaultTitle(monitor)
   const currencies = where.filter(([label]) => label === 'currency')
   const currency = currencies.length === 1 ? currencies[0][1] : shop.value.base_currency
@@ -169,13 +181,15 @@ function Form({ view: { metric: info, where, worse }, quantile, saved, onSaved, 
     <form class="col form" onSubmit={save}>
       <div class="monitor-sentence">
         <span>
-          Open an incident when <b class="b">{subjectOf(monitor)}</b> is
+          Open an incident when <b class="b">{subjectOf(monitor)}</b> is{vital && ' ' + vital.when}
         </span>
-        <select class="field" aria-label="Condition" value={when} onChange={e => setWhen(e.currentTarget.value)}>
-          {conditions.map(([value, words]) => (
-            <option value={value}>{words}</option>
-          ))}
-        </select>
+        {!vital && (
+          <select class="field" aria-label="Condition" value={when} onChange={e => setWhen(e.currentTarget.value)}>
+            {conditions.map(([value, words]) => (
+              <option value={value}>{words}</option>
+            ))}
+          </select>
+        )}
         {fixed && (
           <span class="field monitor-limit">
             <input
@@ -183,7 +197,10 @@ function Form({ view: { metric: info, where, worse }, quantile, saved, onSaved, 
               required
               placeholder={EXAMPLES[info.unit] ?? '10'}
               value={limit}
-              onInput={e => setLimit(e.currentTarget.value)}
+              onInput={e => {
+                setLimit(e.currentTarget.value)
+                setAwaitsValue(false)
+              }}
             />
             {info.unit === 'money' && currency}
           </span>
@@ -202,7 +219,7 @@ function Form({ view: { metric: info, where, worse }, quantile, saved, onSaved, 
         <TimeOfDay label="Quiet until" value={quietTo} required={!!quietFrom} onInput={setQuietTo} />
         <span class="muted">{zoneWord()}</span>
       </div>
-      {fixed && (
+      {fixed && !vital && (
         <label class="monitor-sentence">
           Recovers at (optional)
           <span class="field monitor-limit">
@@ -223,8 +240,8 @@ function Form({ view: { metric: info, where, worse }, quantile, saved, onSaved, 
         </span>
       </label>
       <p class="muted">
-        weir checks every {!stock && amountOf(monitor.for)! > 86400 ? 'hour' : 'minute'}. Incidents appear in the Inbox
-        and on Home.
+        {vital?.note ?? `weir checks every ${!stock && amountOf(monitor.for)! > 86400 ? 'hour' : 'minute'}.`} Incidents
+        appear in the Inbox and on Home.
       </p>
       {book.data && !book.data.notifies && <NoReceiver />}
       {failure && (
@@ -237,7 +254,7 @@ function Form({ view: { metric: info, where, worse }, quantile, saved, onSaved, 
         <button type="button" class="btn" onClick={onClose}>
           Cancel
         </button>
-        <button class="btn pri" disabled={saving || !complete || (preview.invalid && !preview.pending)}>
+        <button class="btn pri" disabled={saving || awaitsValue || !complete || (preview.invalid && !preview.pending)}>
           {saved ? 'Save' : 'Turn on'}
         </button>
       </div>

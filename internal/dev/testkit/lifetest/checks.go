@@ -152,7 +152,7 @@ func (l *life) checkIncidents() {
 			ofKeys = append(ofKeys, in)
 			continue
 		}
-		if in.Kind == "limit" { // see expectMonitored
+		if in.Kind == "limit" || in.Title == provoked { // see expectMonitored and expectOwn
 			continue
 		}
 		causes := slices.Clone(l.outages)

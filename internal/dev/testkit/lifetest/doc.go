@@ -27,5 +27,6 @@
 //	figures.go      compares weir with that business's books
 //	past.go         checks that its days that are over don't change
 //	weir.go         starts weir and calls its API
+//	vitals.go       the steps for the monitors on weir itself
 //	silences.go     silences incidents
 package lifetest

@@ -62,6 +62,9 @@ var steps = map[string]func(l *life, rest string){
 	"incidents are silenced until":  (*life).silence,
 	"the monitor has come and gone": (*life).expectMonitored,
 
+	"the owner monitors weir":         (*life).monitorWeir,
+	"a group loses its only instance": (*life).loseOnlyOwner,
+
 	"the owner takes digests":   (*life).takeDigests,
 	"the owner gets a test":     (*life).testOwner,
 	"the owner has the digests": (*life).expectDigests,

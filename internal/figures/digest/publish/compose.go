@@ -153,7 +153,8 @@ func (s *Sources) addIncidents(_ context.Context, d *digest.Digest) error {
 		if in.Monitor != "" { // its Since is the start of the measured period
 			in.Since = in.OpenedAt
 		}
-		if in.Decision != nil || !in.Since.Before(d.To) || in.EndedAt != nil && !in.EndedAt.After(d.From) {
+		isReported := in.Decision == nil && in.MergedInto == ""
+		if !isReported || !in.Since.Before(d.To) || in.EndedAt != nil && !in.EndedAt.After(d.From) {
 			continue
 		}
 		if in.EndedAt != nil {
