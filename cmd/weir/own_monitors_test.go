@@ -67,7 +67,8 @@ func TestAnAcknowledgedIncidentAboutWeirOutlivesThePublisher(t *testing.T) {
 		t.Fatal(err)
 	}
 	in := paged(incidents.TypeOpened)
-	if in.Kind != "pipeline" || in.Page != "/pipeline/dead-letters" || !strings.HasPrefix(in.Summary, "1 new dead letter") {
+	if in.Kind != "pipeline" || in.Page != "/pipeline/dead-letters" ||
+		!strings.HasPrefix(in.Summary, "1 new dead letter") {
 		t.Errorf("got %+v", in)
 	}
 	path := "/v1/incidents/" + in.ID

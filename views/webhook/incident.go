@@ -139,7 +139,7 @@ func incidentAdvice(in *incidents.Incident) string {
 	case kind == normal.Failing || in.Actual.Failed > 0:
 		return "Check your payment provider's status page and your latest changes to the checkout, and try to pay yourself."
 	case in.Page != "":
-		return "Open Pipeline in weir, or run weir doctor. Until this is fixed, figures and fraud checks may lack events."
+		return "Open Pipeline in weir, or run weir doctor. Meanwhile, figures and fraud checks may lack events."
 	case in.Monitor != "":
 		return "Look at the chart and the orders behind it. If this is expected, dismiss the incident, or change the monitor."
 	case kind == normal.Cheap:

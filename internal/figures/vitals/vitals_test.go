@@ -106,8 +106,9 @@ func TestASteadyDelayIsNotOverstated(t *testing.T) {
 		t.Errorf("overloaded: got %q", got)
 	}
 	// It has worked off half of three hours. Fewer sightings may only understate that a little.
-	if got := s.course.latest.value / 60; got < 85 || got > 91 || len(s.meter.unread[input{"orders", "payments", 3}]) > 64 {
-		t.Errorf("the lag is %v minutes, want about 90", got)
+	sightings := len(s.meter.unread[input{"orders", "payments", 3}])
+	if got := s.course.latest.value / 60; got < 85 || got > 91 || sightings > maxSightings {
+		t.Errorf("the lag is %v minutes from %d sightings, want about 90", got, sightings)
 	}
 }
 
@@ -149,7 +150,8 @@ func TestInstancesAreCountedThroughARebalance(t *testing.T) {
 	reports := []faults.Report{report("a", 0), report("restoring", 0), report("lost", time.Minute),
 		{Role: faults.Server, Name: "server", At: noon}}
 	st := status.Status{Faults: []status.Fault{{Cause: faults.Dead, Subject: "lost"}},
-		Groups: []status.GroupStatus{{Standbys: []string{"b"}, Partitions: []status.PartitionStatus{{Instance: "a"}, {}}}}}
+		Groups: []status.GroupStatus{{Standbys: []string{"b"},
+			Partitions: []status.PartitionStatus{{Instance: "a"}, {}}}}}
 	c := newCourse(defined(Instances, "4", "2m"), "")
 	for elapsed := time.Duration(0); elapsed <= 2*time.Minute; elapsed += tick {
 		c.note(countInstances(&st, reports, noon), noon.Add(elapsed))
@@ -170,7 +172,8 @@ func TestInstancesAreCountedThroughARebalance(t *testing.T) {
 func TestRefusedNotificationsOfIncidentsAreNotCounted(t *testing.T) {
 	w := NewWatcher(Config{OwnTopic: "events", Zone: func() *time.Location { return time.UTC },
 		Letters: func(context.Context, *deadletter.Filter, string, int) (*deadletter.Listing, error) {
-			return &deadletter.Listing{Page: deadletter.Page{Total: 3, Topics: map[string]int{"events": 1, "orders": 2}}}, nil
+			topics := map[string]int{"events": 1, "orders": 2}
+			return &deadletter.Listing{Page: deadletter.Page{Total: 3, Topics: topics}}, nil
 		}})
 	r, err := w.Try(t.Context(), defined(DeadLetters, "0", "1h"))
 	if err != nil || !r.Firing || !strings.HasPrefix(r.Summary, "2 new dead letters in the 1h before ") {

@@ -118,7 +118,8 @@ func (j *job) marks(ctx context.Context, topic string) error {
 				firstIDs(slices.Collect(maps.Keys(unsure)))})
 	}
 	if len(unsureNotes) > 0 {
-		j.out.Elsewhere = append(j.out.Elsewhere, Left{Where: "notes on incidents", How: "weir incidents unacknowledge ID",
+		j.out.Elsewhere = append(j.out.Elsewhere, Left{Where: "notes on incidents",
+			How: "weir incidents unacknowledge ID",
 			Why: "the id appears as a word or number that may mean something else: " +
 				firstIDs(slices.Collect(maps.Keys(unsureNotes)))})
 	}
