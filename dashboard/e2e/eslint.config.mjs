@@ -48,6 +48,6 @@ export default defineConfig(
   // live.js is a library for other people's programs.
   { files: ['web/**/*.{js,ts,tsx}', 'storybook/*.js'], ignores: ['web/live.js'],
     rules: restrict(FORMATTERS, ...banned('labels?')) },
-  { files: ['web/pages/metrics/*.{ts,tsx}'], rules: restrict(FORMATTERS) }, // a metric has labels
+  { files: ['web/pages/pipeline/metrics/*.{ts,tsx}'], rules: restrict(FORMATTERS) }, // a metric has labels
   { files: ['web/format.js'], rules: restrict() },
 )

@@ -4,7 +4,7 @@ import { Fragment, h } from '../html.js'
 import { Dialog, sentenceOf } from '../parts.js'
 import { prose } from '../say.js'
 import { flip, isTabled, save } from '../table.js'
-import { CALLS, CallsDialog } from './calls/offer.js'
+import { CALLS, CallsDialog } from './offercalls.js'
 import { Menu, type MenuItem } from './menu.js'
 
 interface Props {

@@ -5,7 +5,6 @@ import { go, to } from '../../router.js'
 import { hasRole } from '../../session.js'
 import { AlertDialog } from '../../ui/metric/alertme.js'
 import { MetricChart } from '../../ui/metric/chart.js'
-import { zoom } from '../../ui/metric/controls.js'
 import { useWhy } from '../../ui/metric/explain.js'
 import { byLabel, pinOf } from '../../ui/metric/view.js'
 import type { Measure } from './measures.js'
@@ -19,9 +18,10 @@ interface Props {
   warnings: string[]
   /** Adds the page's range, comparison and filters to an address. */
   carry: (path: string, changes: object) => string
+  zoom: (from: number, to: number) => void
 }
 
-export function Chart({ scope, of, span, warnings, carry }: Props) {
+export function Chart({ scope, of, span, warnings, carry, zoom }: Props) {
   const view = viewOf(scope, of)
   const explore = (changes = {}) =>
     carry(to('explore', of.name), { range: view.range, compare: view.compare, ...changes })

@@ -9,7 +9,7 @@ import { type Has, type Need, useHas } from '../../ui/has.js'
 import { lazy } from '../../ui/lazy.js'
 import { NoOrders } from '../../ui/noorders.js'
 import { Warnings } from '../../ui/notes.js'
-import { Controls, addressWith } from '../../ui/metric/controls.js'
+import { Controls, addressWith, zoom } from '../../ui/metric/controls.js'
 import { pageParams, useCatalogue, watermarkOf } from '../../ui/metric/load.js'
 import type { Catalogue } from '../../ui/metric/load.js'
 import { periodOf } from '../../ui/metric/period.js'
@@ -129,7 +129,7 @@ function One({ report, catalogue, has }: { report: Report; catalogue: Catalogue;
         </div>
       </Asked>
       <div class="grid">
-        {current && <Chart scope={scope} of={current} span={lines ? 7 : 12} warnings={said} carry={carry} />}
+        {current && <Chart scope={scope} of={current} span={lines ? 7 : 12} warnings={said} {...{ carry, zoom }} />}
         {lines && <Statement scope={scope} lines={lines} totals={totals} />}
         {report.splits
           .filter(split => !split.onlyOnBoards && available([split.columns[0]], has).length)

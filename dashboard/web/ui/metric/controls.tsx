@@ -10,7 +10,7 @@ import { shop } from '../../shop.js'
 import { lazy } from '../lazy.js'
 import { Filters } from './filters.js'
 import { iso, onlyCurrency } from './load.js'
-import { overlaps, shiftOf } from './period.js'
+import { overlaps } from './period.js'
 import type { Period } from './period.js'
 import { COMPARISONS, QUANTILES, comparisonWord, hasNormal, mayHaveMoney, whereParam } from './view.js'
 import type { Filter, View } from './view.js'
@@ -54,7 +54,7 @@ export const Pick = ({ label, value, options = [], onPick, children }: PickProps
   </label>
 )
 
-const EarlierDialog = lazy(() => import('./earlier.js').then(m => m.EarlierDialog))
+const CustomPeriod = lazy(() => import('./earlier.js').then(m => m.CustomPeriod))
 
 /** Chooses what figures are compared with: one of the usual periods, or one that starts on a date. */
 function Comparison({ view, period }: Pick<Props, 'view' | 'period'>) {
@@ -73,16 +73,7 @@ function Comparison({ view, period }: Pick<Props, 'view' | 'period'>) {
         options={options}
         onPick={compare => (compare === 'custom' ? ask(true) : choose(compare))}
       />
-      {isAsking && period && (
-        <EarlierDialog
-          label="First day"
-          hint="The earlier period is as long as the one that you’re looking at."
-          before={period.from}
-          first={shiftOf(isDate(view.compare) ? view.compare : 'previous', period)(period.from)}
-          onChoose={choose}
-          onClose={() => ask(false)}
-        />
-      )}
+      {isAsking && period && <CustomPeriod {...{ view, period }} onChoose={choose} onClose={() => ask(false)} />}
     </>
   )
 }

@@ -3,6 +3,9 @@ import { asField } from '../../controls.js'
 import * as f from '../../format.js'
 import { h } from '../../html.js'
 import { Dialog } from '../../parts.js'
+import { shiftOf } from './period.js'
+import type { Period } from './period.js'
+import type { View } from './view.js'
 
 interface Props {
   label: string
@@ -48,3 +51,16 @@ export function EarlierDialog({ label, hint, before, first, onChoose, onClose }:
     </Dialog>
   )
 }
+
+type PeriodProps = Pick<Props, 'onChoose' | 'onClose'> & { view: View; period: Period }
+
+/** Asks for the first day of a period as long as a view's. */
+export const CustomPeriod = ({ view, period, ...props }: PeriodProps) => (
+  <EarlierDialog
+    label="First day"
+    hint="The earlier period is as long as the one that you’re looking at."
+    before={period.from}
+    first={shiftOf(f.isDate(view.compare) ? view.compare : 'previous', period)(period.from)}
+    {...props}
+  />
+)

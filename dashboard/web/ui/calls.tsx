@@ -1,15 +1,15 @@
 // The calls that get a chart's figures into another program.
 import { useState } from 'preact/hooks'
-import { at } from '../../base.js'
-import { h } from '../../html.js'
-import { Icon } from '../../icons.js'
-import { tell } from '../../notice.js'
-import { Dialog, copy } from '../../parts.js'
-import { facts, figureOf } from '../../range.js'
-import { session } from '../../session.js'
-import { catalogue, fresh, metricOf } from '../../store.js'
-import { callsOf } from './write.js'
-import type { Queried } from './write.js'
+import { at } from '../base.js'
+import { h } from '../html.js'
+import { Icon } from '../icons.js'
+import { tell } from '../notice.js'
+import { Dialog, copy } from '../parts.js'
+import { facts, figureOf } from '../range.js'
+import { session } from '../session.js'
+import { catalogue, fresh, metricOf } from '../store.js'
+import { callsOf } from './calltexts.js'
+import type { Queried } from './calltexts.js'
 
 /** Describes a metric or a figure of the facts. PromQL has no labels for amounts and times. */
 function described(name: string): Queried {

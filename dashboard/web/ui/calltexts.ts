@@ -1,6 +1,6 @@
 // Writes a figure's query as calls that a developer can paste: curl, a subscription and PromQL. Pure.
-import { conditions } from '../../model.js'
-import { curl } from '../curl.js'
+import { conditions } from '../model.js'
+import { curl } from './curl.js'
 
 /** What the calls need to know of a figure. */
 export interface Queried {

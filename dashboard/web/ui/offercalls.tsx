@@ -1,8 +1,8 @@
 // Offers a chart's calls. Their code loads when somebody asks for them.
 import { useState } from 'preact/hooks'
-import { Fragment, h } from '../../html.js'
-import { Icon } from '../../icons.js'
-import { lazy } from '../lazy.js'
+import { Fragment, h } from '../html.js'
+import { Icon } from '../icons.js'
+import { lazy } from './lazy.js'
 
 export const CALLS = 'Query or subscribe'
 
