@@ -239,7 +239,7 @@ is no such row, it lists keys that start with the text. Without those either, th
 			return err
 		}
 		if len(args) > 0 && len(found.Rows)+len(found.Keys) == 0 {
-			return errors.New("no row has this key")
+			return errors.New("found no row with this key")
 		}
 		return nil
 	})

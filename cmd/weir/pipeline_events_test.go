@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/url"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -142,7 +143,8 @@ func TestEventsAreFollowedThroughThePipeline(t *testing.T) {
 	s.settings = fmt.Sprintf(tailedSources, registry.URL,
 		secretFile(t, "viewer viewer "+s.viewer, "analyst analyst "+s.analyst, "admin admin "+s.admin),
 		writeFile(t, "rules.yaml", tailedRules))
-	s.running = startUp(t, s.settings, "--partitions", "3")
+	args := []string{"--partitions", "3", "--data", filepath.Join(t.TempDir(), "shop")}
+	s.running = startUp(t, s.settings, args...)
 	s.producer = dial(t, s.kafka)
 
 	s.sendOrders()
@@ -151,7 +153,14 @@ func TestEventsAreFollowedThroughThePipeline(t *testing.T) {
 	s.checkLookup()
 	s.checkRoles()
 	s.checkCommands()
+	s.checkUndo()
 	s.checkErasure()
+	s.stop()
+
+	s.running = startUp(t, s.settings, args...)
+	s.producer = dial(t, s.kafka)
+	s.ready()
+	s.awaitPath(s.admin, "resent", "duplicate")
 	s.checkBusyStream()
 	s.stop()
 }
@@ -366,6 +375,20 @@ func (s *tailedShop) checkCommands() {
 	wantOutput(s.t, run("lookup", "nothing", "--table", "orders"), exitFailed, "it would be in partition")
 }
 
+func (s *tailedShop) checkUndo() {
+	server := []string{"--server", s.api, "--token-file", secretFile(s.t, s.admin)}
+	export := writeFile(s.t, "orders.csv", "order_id,created_at,total,currency,status\nimported-1,"+
+		time.Now().Add(-time.Hour).UTC().Format(time.RFC3339)+",25.00,EUR,paid\n")
+	wantOutput(s.t, weir(s.t, invocation{args: append([]string{"import", export}, server...)}), 0, "25.00 EUR")
+	s.awaitPath(s.admin, "imported-1", "applied")
+
+	id := s.awaitAnswer(s.admin, "/v1/imports", `"id":"([a-z2-7]{8})"`)
+	wantOutput(s.t, weir(s.t, invocation{args: append([]string{"imports", "undo", id}, server...)}), 0)
+	if path := s.awaitPath(s.admin, "imported-1", "unknown"); len(path.Windows) > 0 || path.Order != nil {
+		s.t.Errorf("the path of an event whose import was undone: %+v", path)
+	}
+}
+
 // checkErasure erases a customer whose record stays in a mapped topic, as all records do on a shop's own Kafka.
 func (s *tailedShop) checkErasure() {
 	const search = "q=bob+example"
@@ -424,4 +447,7 @@ func (s *tailedShop) checkBusyStream() {
 		}
 		return ""
 	})
+	if first := s.tail(s.admin, "q=o-busy-1").Events[0]; first.OrderID != "o-busy-1" {
+		s.t.Errorf("a search for the order o-busy-1 first shows %s", first.OrderID)
+	}
 }

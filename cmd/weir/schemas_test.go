@@ -205,6 +205,11 @@ func TestSchemaRegistryRecordsAreRead(t *testing.T) {
 	for n := range orders {
 		shop.checkOrder(up, n, 3, "")
 	}
+	for _, stream := range []string{"order.", "payment.", "shipment."} {
+		if path := up.awaitPath("", "o-3 "+stream, "applied"); !strings.Contains(path.Payload.Value, `"o-3"`) {
+			t.Errorf("the tail shows a payload of %s as %+v", path.Event.Topic, path.Payload)
+		}
+	}
 
 	shop.down.Store(true)
 	shop.order(orders, "eu-west") // uses a schema that weir hasn't cached

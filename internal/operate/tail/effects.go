@@ -94,8 +94,9 @@ func (t *trace) addWindows(counts *metric.Accumulator) error {
 			return err
 		}
 		w.Key = lookup.MaskMetricKey(t.mask, key, names)
+		err = w.setChange(m, cell, currency)
 		t.out.Windows = append(t.out.Windows, w)
-		return t.out.Windows[len(t.out.Windows)-1].setChange(m, cell, currency)
+		return err
 	})
 
 	rank := map[string]int{}

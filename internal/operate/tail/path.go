@@ -89,17 +89,19 @@ func (t *trace) findOutcome(ctx context.Context) error {
 		t.conclude(ignored, "The topic's mapping skips this record.")
 		return nil
 	}
-	if err := t.findInTables(); err != nil || t.out.Outcome != "" {
-		return err
+	tablesErr := t.findInTables()
+	if t.out.Outcome != "" {
+		return nil
 	}
 
+	// If the instance is away, its remote table can't be read, but Kafka still shows that the record is waiting.
 	isRead, err := t.isRead(ctx)
-	if err != nil {
-		return err
-	}
-	if !isRead {
+	if err == nil && !isRead {
 		t.conclude(pending, "weir hasn't read this record yet.")
 		return nil
+	}
+	if err := cmp.Or(tablesErr, err); err != nil {
+		return err
 	}
 	if original := t.original(); original != nil {
 		t.out.DuplicateOf = new(positionOf(original, t.partition))
@@ -152,7 +154,8 @@ func (t *trace) findInTables() (err error) {
 			return nil
 		}
 	}
-	if t.row, t.partition, err = t.Tables.Orders.Get(t.out.Event.OrderID); t.row == nil {
+	t.row, t.partition, err = t.Tables.Orders.Get(t.out.Event.OrderID)
+	if t.row == nil {
 		return err
 	}
 

@@ -102,7 +102,8 @@ func (s *source) parse(ctx context.Context, r *kgo.Record) (*record, error) {
 		if errors.Is(err, event.ErrIgnored) { // a database row maps to many events, most of which haven't happened
 			continue
 		}
-		if p.invalid, _ = errors.AsType[*event.Malformed](err); err != nil && p.invalid == nil {
+		p.invalid, _ = errors.AsType[*event.Malformed](err)
+		if err != nil && p.invalid == nil {
 			return nil, err
 		}
 		out.parts = append(out.parts, p)

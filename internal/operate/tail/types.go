@@ -23,7 +23,7 @@ var masks = []route.Mask{
 
 // Tail is the body of GET /v1/pipeline/events.
 type Tail struct {
-	Events   []TailEvent `json:"events" doc:"newest first"`
+	Events   []TailEvent `json:"events" doc:"newest first, after those whose order, payment or event id is the text"`
 	Topics   []string    `json:"topics" doc:"all source topics"`
 	Sampled  bool        `json:"sampled" doc:"records arrive too fast to read them all"`
 	Rate     int64       `json:"rate,omitempty" doc:"if sampled: new offsets per second"`

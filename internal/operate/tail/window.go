@@ -155,7 +155,8 @@ func (w *window) look(ctx context.Context, s *service) error {
 	if len(w.words) > 0 {
 		limits, each = searching, searching.total
 	}
-	unread, arrived, isFirst, wasSampled := w.unread(all), w.arrived(all), w.looks == 0, w.tail.Sampled
+	unread, arrived := after(all, w.next), after(all, w.ends)
+	isFirst, wasSampled := w.looks == 0, w.tail.Sampled
 	var count int64
 	for _, sp := range arrived {
 		count += sp.size()
@@ -185,16 +186,14 @@ func (w *window) look(ctx context.Context, s *service) error {
 	for _, sp := range all {
 		w.ends[sp.place] = sp.to
 	}
-	if w.tail.Problem = ""; err != nil {
+	w.tail.Problem = ""
+	if err != nil {
 		w.tail.Problem = err.Error()
 	}
 	return nil
 }
 
-// unread returns the offsets that the window hasn't read in turn, and arrived those that are new since the last look.
-func (w *window) unread(all []span) []span  { return after(all, w.next) }
-func (w *window) arrived(all []span) []span { return after(all, w.ends) }
-
+// after returns what is left of the spans from the given offsets on.
 func after(all []span, offsets map[place]int64) (spans []span) {
 	for _, sp := range all {
 		if sp.from = max(sp.from, offsets[sp.place]); sp.size() > 0 {
@@ -206,11 +205,7 @@ func after(all []span, offsets map[place]int64) (spans []span) {
 
 // trim sorts the matches, and keeps the newest. It drops those that only an erased customer's data has matched.
 func (w *window) trim(s *service) error {
-	slices.SortStableFunc(w.matches, func(a, b match) int {
-		return cmp.Or(cmp.Compare(b.look, a.look), b.ArrivedAt.Compare(a.ArrivedAt), compareTimes(b.Time, a.Time),
-			cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition), cmp.Compare(b.Offset, a.Offset),
-			cmp.Compare(b.Part, a.Part))
-	})
+	slices.SortStableFunc(w.matches, w.compare)
 	type identity struct {
 		EventPosition
 		part int
@@ -238,6 +233,20 @@ func (w *window) trim(s *service) error {
 	}
 	w.matches = kept
 	return nil
+}
+
+// compare puts the newest events first. Those whose id is the whole text come before all others, or a search for the
+// order 104 could show only the orders from 1040 on.
+func (w *window) compare(a, b match) int {
+	rank := func(m *match) int {
+		if w.text != "" && (m.OrderID == w.text || m.Reference == w.text || m.ID == w.text) {
+			return 0
+		}
+		return 1
+	}
+	return cmp.Or(cmp.Compare(rank(&a), rank(&b)), cmp.Compare(b.look, a.look), b.ArrivedAt.Compare(a.ArrivedAt),
+		compareTimes(b.Time, a.Time), cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition),
+		cmp.Compare(b.Offset, a.Offset), cmp.Compare(b.Part, a.Part))
 }
 
 func compareTimes(a, b *time.Time) int {

@@ -93,7 +93,7 @@ function Answer({ of: found, table, text }: { of: api.KeyLookup; table: string; 
         <Row key={row.table + row.key} of={row} id={'p-row-' + i} />
       ))}
       {!rows.length && !keys.length && (
-        <Panel id="p-absent" title={text ? 'No row has this key' : 'This table is empty'} span={12}>
+        <Panel id="p-absent" title={text ? 'No row found' : 'This table is empty'} span={12}>
           {notes}
           {!notes.length && text && <p class="muted events-key">Check the spelling, or type only its beginning.</p>}
           {absent && <p class="events-key">It would be stored here:</p>}
