@@ -51,7 +51,8 @@ func TestAWindowedMetricIsPreviewedAddedAndWatched(t *testing.T) {
 	for _, args := range [][]string{
 		declines,
 		{"add", "declined_money", "--on", "payment.failed", "--value", "sum(amount)", "--where", "bin == 424242"},
-		{"add", "buyers", "--on", "order.created", "--value", "distinct(customer)", "--by", "country", "--window", "10m:2m"},
+		{"add", "buyers", "--on", "order.created", "--value", "distinct(customer)", "--by", "country",
+			"--window", "10m:2m"},
 		{"add", "pieces", "--on", "order.created", "--value", "sum(quantity)", "--by", "product_id", "--window", "1h"},
 		{"add", "waits", "--on", "payment.failed", "--value", "quantiles(seconds since created)", "--window", "3m:2m"},
 		{"add", "top_bins", "--on", "payment.failed", "--value", "top(bin by count)", "--window", "5m"},
@@ -122,7 +123,8 @@ func (r *running) masksBINs(admin, analyst, viewer, window string) {
 		if c.body != "" {
 			method, c.body = http.MethodPost, fmt.Sprintf(draft, c.body)
 		}
-		if got := r.request(c.token, method, c.path, c.body); got.status != c.status || strings.Contains(got.body, "424242") {
+		got := r.request(c.token, method, c.path, c.body)
+		if got.status != c.status || strings.Contains(got.body, "424242") {
 			r.t.Errorf("%s %s: want status %d and no BIN, got %s", c.path, c.body, c.status, got)
 		}
 	}

@@ -27,7 +27,8 @@ function order(time, outcome, bin, more = {}) {
 }
 const times = (n, make) => Array.from({ length: n }, make).flat()
 
-const rows = `[...document.querySelectorAll('.windows-rows tbody tr')].map(r => [...r.cells].map(c => c.innerText).join(' ')).join()`
+const rows = `[...document.querySelectorAll('.windows-rows tbody tr')]
+  .map(r => [...r.cells].map(c => c.innerText).join(' ')).join()`
 
 /** Returns the calls that a dialog or a panel shows, by title. */
 async function callsIn(page, place) {
@@ -40,7 +41,8 @@ async function callsIn(page, place) {
 async function paste(t, calls, token = '') {
   const env = { PATH: process.env.PATH, WEIR_TOKEN: token }
   const flags = globalThis.WebSocket ? [] : ['--experimental-websocket']
-  const listeners = [['sh', '-c', 'exec ' + calls['Subscribe with curl']], [process.execPath, ...flags, '-e', calls.Websocket]]
+  const shell = ['sh', '-c', 'exec ' + calls['Subscribe with curl']]
+  const listeners = [shell, [process.execPath, ...flags, '-e', calls.Websocket]]
     .map(([program, ...args]) => {
       const listener = Object.assign(spawn(program, args, { env }), { heard: '' })
       for (const stream of [listener.stdout, listener.stderr]) stream.on('data', data => (listener.heard += data))
@@ -48,7 +50,7 @@ async function paste(t, calls, token = '') {
       return listener
     })
   const hear = pattern =>
-    Promise.all(listeners.map(l => until('a subscription hears ' + pattern, async () => [pattern.test(l.heard), l.heard])))
+    Promise.all(listeners.map(l => until('a frame with ' + pattern, async () => [pattern.test(l.heard), l.heard])))
   const { stdout } = await promisify(execFile)('sh', ['-c', calls.curl], { env })
   return { answer: JSON.parse(stdout), hear }
 }
@@ -68,7 +70,8 @@ export function pipelineMetrics(at) {
     const past = Math.floor(Date.now() / MINUTE) * MINUTE - 20 * MINUTE
     before(async () => {
       shop = await Shop.empty({ WEIR_WATERMARK_IDLE: '1s' })
-      const paid = (n, daysAgo, more) => times(n, () => order(today - daysAgo * DAY + 600 * MINUTE, 'captured', '411111', more))
+      const paid = (n, daysAgo, more) =>
+        times(n, () => order(today - daysAgo * DAY + 600 * MINUTE, 'captured', '411111', more))
       const events = [...paid(1, 40), ...paid(5, 20), ...paid(2, 9), ...paid(3, 2, { coupon: COUPON }), ...paid(1, 2),
         ...times(3, () => order(past, 'failed', '424242')), ...order(past, 'failed', '555555'),
         ...order(past + 10 * MINUTE, 'captured', '411111')]
@@ -170,7 +173,8 @@ export function pipelineMetrics(at) {
     test('the calls of charts work after a restart, with sign-in and under a base path', async t => {
       await shop.crash()
       const url = shop.url + '/weir', file = join(shop.folder, 'tokens')
-      writeFileSync(file, Object.entries(TOKENS).map(([role, token]) => `${role} ${role} ${token}\n`).join(''), { mode: 0o600 })
+      const lines = Object.entries(TOKENS).map(([role, token]) => `${role} ${role} ${token}\n`)
+      writeFileSync(file, lines.join(''), { mode: 0o600 })
       Object.assign(shop.settings, { WEIR_ACCESS_TOKENS_FILE: file, WEIR_SERVE_PUBLIC_URL: url })
       await shop.start()
       const page = await open(at().browser), token = TOKENS.viewer

@@ -15,7 +15,8 @@ import (
 )
 
 func TestAnyTextSurvivesTheYAML(t *testing.T) {
-	for _, text := range []string{"null", "a: b", "x # y", "it's", "two\nlines: 1", "*star", "[a", "Größe", "a  b", "0x10"} {
+	texts := []string{"null", "a: b", "x # y", "it's", "two\nlines: 1", "*star", "[a", "Größe", "a  b", "0x10"}
+	for _, text := range texts {
 		draft := MetricDraft{Name: "m", Help: text, On: "order.created", Window: "300s:60s"}
 		if !strings.Contains(text, "\n") {
 			draft.Where = `coupon == "` + text + `"`
@@ -83,7 +84,8 @@ func previewOf(t *testing.T, window string, n int, isSlow bool) (*previewOutput,
 	if isSlow {
 		s.scanWithin = 100 * time.Millisecond
 	}
-	return s.preview(t.Context(), &previewInput{MetricDraft{On: "payment.failed", Labels: []string{"bin"}, Window: window}})
+	draft := MetricDraft{On: "payment.failed", Labels: []string{"bin"}, Window: window}
+	return s.preview(t.Context(), &previewInput{draft})
 }
 
 func TestAPreviewSaysWhereItMayDiffer(t *testing.T) {
