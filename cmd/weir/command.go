@@ -59,39 +59,48 @@ func command(sys system, c *cobra.Command, run action) *cobra.Command {
 				in.Flags[f.key.Path] = f.text
 			}
 		}
-		loaded, err := configs.Load(in)
+		a, err := newApp(sys, cmd, in)
 		if err != nil {
 			return err
-		}
-		a := &app{system: sys, Env: &env.Env{Loaded: loaded, Version: buildVersion(), Environ: sys.environ,
-			Stdin: sys.in, Stdout: sys.out, Stderr: sys.err, Logger: env.NewLogger(sys.err, loaded.Log)}}
-		if sys.virtual != nil { // see node's startBroker
-			a.Kafka.Dial, a.Kafka.Compression = sys.virtual.DialContext, "snappy"
-		}
-		if sys.defaults != nil {
-			sys.defaults(loaded)
-		}
-		// These commands are weir itself, or show its settings as they are.
-		if !slices.Contains([]string{"weir up", "weir process", "weir serve", "weir config"}, cmd.CommandPath()) {
-			a.Locate()
-		}
-		if err := cmp.Or(a.checkFormat(cmd), a.chooseWay(cmd)); err != nil {
-			return err
-		}
-		if a.Enrich.HasFiles() {
-			tables := enrich.New(a.Enrich, a.Logger)
-			if a.Enricher = tables; a.Enrich.RatesFile != "" {
-				a.Shop.Rate = tables.Rate
-			}
-			if path := cmd.CommandPath(); path == "weir rules backtest" || cmd.Name() == "try" {
-				if err := tables.Load(); err != nil {
-					return err
-				}
-			}
 		}
 		return run(cmd.Context(), a, args)
 	}
 	return c
+}
+
+// newApp loads the configuration for a command, and opens the files that it names.
+func newApp(sys system, cmd *cobra.Command, in configs.Sourced) (*app, error) {
+	loaded, err := configs.Load(in)
+	if err != nil {
+		return nil, err
+	}
+	a := &app{system: sys, Env: &env.Env{Loaded: loaded, Version: buildVersion(), Environ: sys.environ, Given: in,
+		Stdin: sys.in, Stdout: sys.out, Stderr: sys.err, Logger: env.NewLogger(sys.err, loaded.Log)}}
+	if sys.virtual != nil { // see node's startBroker
+		a.Kafka.Dial, a.Kafka.Compression = sys.virtual.DialContext, "snappy"
+	}
+	if sys.defaults != nil {
+		sys.defaults(loaded)
+	}
+	// These commands are weir itself, or show its settings as they are.
+	if !slices.Contains([]string{"weir up", "weir process", "weir serve", "weir config"}, cmd.CommandPath()) {
+		a.Locate()
+	}
+	if err := cmp.Or(a.checkFormat(cmd), a.chooseWay(cmd)); err != nil {
+		return nil, err
+	}
+	if a.Enrich.HasFiles() {
+		tables := enrich.New(a.Enrich, a.Logger)
+		if a.Enricher = tables; a.Enrich.RatesFile != "" {
+			a.Shop.Rate = tables.Rate
+		}
+		if path := cmd.CommandPath(); path == "weir rules backtest" || cmd.Name() == "try" {
+			if err := tables.Load(); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return a, nil
 }
 
 // below is a command that stands below another, and has its keys. use is how it is called there.

@@ -46,7 +46,7 @@ func up(ctx context.Context, a *app, n *node.Node) error {
 }
 
 func newProcess(sys system) *cobra.Command {
-	return nodeCommand(sys, &cobra.Command{
+	c := &cobra.Command{
 		Use:   "process",
 		Short: "Run the processor groups against a Kafka cluster",
 		Long: long(`Runs the processor groups against a Kafka cluster. They join each order's events, update the metrics
@@ -54,12 +54,33 @@ and evaluate the rules. Start as many instances as you need; they share the part
 topics are created, and existing ones are checked.`,
 			`Each instance needs its own name and data folder. Keep both across restarts: an instance that
 returns within session_timeout gets its partitions back without pausing the others, and reuses its
-tables on disk.`),
-		Example: `  weir process --brokers kafka:9092
+tables on disk.`,
+			`Beside a running weir up, it needs no flags. It takes that one's settings, and stops when it does.`),
+		Example: `  weir process                # beside weir up
+  weir process --brokers kafka:9092
   weir process --brokers kafka:9092 --instance a --data /var/lib/weir-a
   weir process --config weir.yaml --groups metrics --listen :9100`,
 		Args: cobra.NoArgs,
-	}, func(ctx context.Context, _ *app, n *node.Node) error { return n.RunProcess(ctx) })
+	}
+	return nodeCommand(sys, c, func(ctx context.Context, a *app, n *node.Node) error { return process(ctx, a, n, c) })
+}
+
+// process runs an instance. If it finds a weir up to join, it runs with the settings of that.
+func process(ctx context.Context, a *app, n *node.Node, c *cobra.Command) error {
+	seat, err := n.JoinUp(ctx)
+	if err != nil {
+		return err
+	}
+	if seat == nil {
+		return n.RunProcess(ctx)
+	}
+	defer seat.Leave()
+	if a, err = newApp(a.system, c, seat.Settings); err != nil {
+		return fmt.Errorf("cannot load the settings of weir up: %w", err)
+	}
+	fmt.Fprintf(a.out, "joining weir up as %s\n  watch the partitions move  %s/pipeline\nstop it with Ctrl-C\n",
+		seat.Name, seat.Dashboard)
+	return a.node().RunBesideUp(ctx, seat)
 }
 
 func newServe(sys system) *cobra.Command {

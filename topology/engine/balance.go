@@ -21,7 +21,7 @@ func (rt *Runtime) balancers(a *assignment) kgo.GroupOpt {
 	if rt.eager {
 		return kgo.Balancers(eager)
 	}
-	return kgo.Balancers(wrap(copartitionBalancer{kgo.CooperativeStickyBalancer()}), eager)
+	return kgo.Balancers(wrap(copartitionBalancer{kgo.CooperativeStickyBalancer(), rt.cfg.Spread}), eager)
 }
 
 // trackingBalancer wraps a balancer. It reports the outcome of each rebalance to this instance's assignment tracker,
@@ -53,7 +53,10 @@ func (n trackingBalancer) ParseSyncAssignment(raw []byte) (map[string][]int32, e
 // copartitionBalancer assigns the same partition numbers of every topic to the same member, as goka requires. It is
 // cooperative: partitions that don't move keep running during a rebalance. A partition that moves is first revoked from
 // its owner and then assigned to the new one in a second round.
-type copartitionBalancer struct{ kgo.GroupBalancer } // the embedded balancer reports which partitions a member owns
+type copartitionBalancer struct {
+	kgo.GroupBalancer     // reports which partitions a member owns
+	spread            int // see Config.Spread
+}
 
 func (copartitionBalancer) ProtocolName() string { return "weir-by-numbers" }
 
@@ -65,7 +68,7 @@ func (b copartitionBalancer) MemberBalancer(
 }
 
 // Balance implements kgo.ConsumerBalancerBalance.
-func (copartitionBalancer) Balance(b *kgo.ConsumerBalancer, topics map[string]int32) kgo.IntoSyncAssignment {
+func (c copartitionBalancer) Balance(b *kgo.ConsumerBalancer, topics map[string]int32) kgo.IntoSyncAssignment {
 	partitions := int32(0)
 	for _, n := range topics {
 		partitions = max(partitions, n)
@@ -81,7 +84,7 @@ func (copartitionBalancer) Balance(b *kgo.ConsumerBalancer, topics map[string]in
 		members = append(members, h)
 	})
 	plan := b.NewPlan()
-	for p, i := range assignPartitions(members, partitions) {
+	for p, i := range assignPartitions(members, partitions, c.spread) {
 		if i < 0 {
 			continue
 		}
@@ -106,14 +109,17 @@ type memberState struct {
 //
 // Each member has a home range of partitions, determined by the order of member names. A member gets as many partitions
 // as its range contains, preferring the ones it already owns. As a result few partitions move, and a member that
-// restarts gets back the ones it has on disk.
-func assignPartitions(members []memberState, partitions int32) []int {
+// restarts gets back the ones it has on disk. If there are more members than partitions, spread shifts the ranges.
+func assignPartitions(members []memberState, partitions int32, spread int) []int {
 	if len(members) == 0 {
 		return nil
 	}
 	home, room := make([]int, partitions), make([]int, len(members))
 	for p := range home {
 		home[p] = p * len(members) / int(partitions)
+		if len(members) > int(partitions) {
+			home[p] = (home[p] + spread) % len(members)
+		}
 		room[home[p]]++
 	}
 	assigned := slices.Repeat([]int{-1}, int(partitions))

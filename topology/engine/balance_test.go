@@ -25,7 +25,7 @@ func (s *fakeGroup) settle(partitions int32) map[string][]int32 {
 		for _, name := range names {
 			members = append(members, *s.members[name])
 		}
-		gets := assignPartitions(members, partitions)
+		gets := assignPartitions(members, partitions, 0)
 		next := map[string][]int32{}
 		for p, i := range gets {
 			for j, m := range members {
@@ -92,7 +92,26 @@ func TestRestartMovesOnlyOwnPartitions(t *testing.T) {
 func TestTheLatestOwnerKeepsAPartition(t *testing.T) {
 	old, now := memberState{generation: 3, has: map[int32]bool{1: true}}, memberState{generation: 7,
 		has: map[int32]bool{0: true, 1: true}}
-	if got := assignPartitions([]memberState{now, old}, 2); got[1] != -1 && got[1] != 0 {
+	if got := assignPartitions([]memberState{now, old}, 2, 0); got[1] != -1 && got[1] != 0 {
 		t.Errorf("partition 1 was assigned to member %d", got[1])
+	}
+}
+
+func TestGroupsWithOnePartitionSpreadOverTheInstances(t *testing.T) {
+	for _, c := range []struct {
+		members    int
+		partitions int32
+		spread     int
+		want       []int
+	}{
+		{members: 1, partitions: 1, spread: 3, want: []int{0}},
+		{members: 2, partitions: 1, spread: 0, want: []int{0}},
+		{members: 2, partitions: 1, spread: 3, want: []int{1}},
+		{members: 3, partitions: 2, spread: 1, want: []int{1, 2}},
+		{members: 2, partitions: 4, spread: 1, want: []int{0, 0, 1, 1}}, // enough for all, so they stay together
+	} {
+		if got := assignPartitions(make([]memberState, c.members), c.partitions, c.spread); !slices.Equal(got, c.want) {
+			t.Errorf("%+v: got %v", c, got)
+		}
 	}
 }

@@ -80,6 +80,9 @@ func (g *generation) dropRevoked(grants []*grant) error {
 			delete(g.hosts, p)
 			if current[p] == nil {
 				g.rt.standbys.keep(p)
+				if has := g.rt.cfg.HasPeers; has != nil && has() && !g.rt.cfg.Standby {
+					g.rt.levels.remove(g.rt.table, p)
+				}
 			}
 		case !h.leaving && current[p] != h.grant:
 			gone = append(gone, h)

@@ -188,14 +188,15 @@ func (r *reading) await() {
 	}
 }
 
-var errStoreClosed = errors.New("the group has closed its table")
+// ErrTableClosed ends a view that reads a group's own rows, once the group has lost the partition or has stopped.
+var ErrTableClosed = errors.New("the group has closed its table")
 
 // committedRow returns a row as of the last commit, or nil if it doesn't exist.
 func (s *Store) committedRow(key string) ([]byte, error) {
 	s.reading.row.RLock()
 	defer s.reading.row.RUnlock()
 	if !s.reading.isOpen() {
-		return nil, errStoreClosed
+		return nil, ErrTableClosed
 	}
 	if s.filter.absent(key) {
 		return nil, nil
@@ -310,7 +311,7 @@ func (v *lentStore) fail(err error) {
 // failed returns a non-nil error if the view must be reopened.
 func (v *lentStore) failed() error {
 	if !v.of.reading.isOpen() {
-		return errStoreClosed
+		return ErrTableClosed
 	}
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -323,7 +324,7 @@ func (s *Store) snapshot() (*sharedSnapshot, error) {
 	s.reading.mu.RLock()
 	if !s.reading.isOpen() {
 		s.reading.mu.RUnlock()
-		return nil, errStoreClosed
+		return nil, ErrTableClosed
 	}
 	rows, err := s.db.GetSnapshot()
 	if err != nil {

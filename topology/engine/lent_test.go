@@ -60,7 +60,7 @@ func TestViewReadsLentRowsWhenNotified(t *testing.T) {
 						break
 					}
 					row, err := copies.Row(table, ctx.Partition(), key)
-					if errors.Is(err, errStoreClosed) {
+					if errors.Is(err, ErrTableClosed) {
 						continue // the group was stopped
 					}
 					if err != nil || number(row) < n {
@@ -102,8 +102,8 @@ func TestViewReadsLentRowsWhenNotified(t *testing.T) {
 			time.Sleep(time.Millisecond)
 		}
 		stopGroup()
-		if err := copies.Failed(table); !errors.Is(err, errStoreClosed) {
-			t.Errorf("Failed after the group stopped = %v, want errStoreClosed", err)
+		if err := copies.Failed(table); !errors.Is(err, ErrTableClosed) {
+			t.Errorf("Failed after the group stopped = %v, want ErrTableClosed", err)
 		}
 		stopView()
 	}
@@ -174,8 +174,8 @@ func TestLentRowsAreScannedAsTheyWereCommitted(test *testing.T) {
 		if err := s.Close(); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := lent.snapshot(); !errors.Is(err, errStoreClosed) {
-			t.Fatalf("snapshot of a closed table: got %v, want errStoreClosed", err)
+		if _, err := lent.snapshot(); !errors.Is(err, ErrTableClosed) {
+			t.Fatalf("snapshot of a closed table: got %v, want ErrTableClosed", err)
 		}
 	})
 }

@@ -48,6 +48,15 @@ func parsePatchKey(key string) (rowKey string, n int, ok bool) {
 	return rest[:end], n, err == nil && n >= 0
 }
 
+// ChangedRow returns the key of the row to which a changelog record gives a new value, whole or as a patch. It reports
+// false for deletions and for reserved rows.
+func ChangedRow(key string, value []byte) (string, bool) {
+	if rowKey, _, isPatch := parsePatchKey(key); isPatch {
+		key = rowKey
+	}
+	return key, value != nil && key != "" && key[0] != 0
+}
+
 // makePatch returns the patch from one row to another, or nil if it wouldn't save enough.
 func makePatch(old, row []byte) []byte {
 	if len(old) < diffBlock {

@@ -73,6 +73,8 @@ type Deps struct {
 	DemoShop *demo.Shop
 	// UpFolder is the data folder of weir up. It is empty in other commands.
 	UpFolder string
+	// HasPeers reports whether instances have joined weir up. It is only set there, and in those instances.
+	HasPeers func() bool
 	// OwnTokens are further lines of access.tokens_file, for the command that has started this process's server.
 	OwnTokens []string
 	// Rebuilds notices deleted tables. It may be nil.
@@ -107,6 +109,9 @@ func (deps *Deps) lends(cfg *configs.Config, table string) bool {
 	g, ok := deps.writerOf(cfg, table)
 	return ok && deps.Lent != nil && !g.CopyTable
 }
+
+// isAlone reports whether the groups of this process can be expected to get all partitions.
+func (deps *Deps) isAlone() bool { return deps.HasPeers == nil || !deps.HasPeers() }
 
 // readsRemotely reports whether the view server asks the instances for a table's rows, instead of copying the table.
 func (deps *Deps) readsRemotely(cfg *configs.Config, table string) bool {

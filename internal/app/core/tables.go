@@ -72,8 +72,9 @@ func openTables(cfg *configs.Config, deps Deps, adm *kadm.Client, copies *engine
 				vc.Polled = table != cfg.Names().In(topology.TableOrders) // only its changes are of interest
 			}
 			if deps.lends(cfg, table) {
-				vc.Lent = deps.Lent
-				deps.Lent.Await(ctx, table, partitions)
+				if vc.Lent = deps.Lent; deps.isAlone() {
+					deps.Lent.Await(ctx, table, partitions)
+				}
 			}
 			return engine.ViewOptions(vc, table)
 		}})

@@ -16,7 +16,8 @@ import (
 // Env is the environment of one run of a command.
 type Env struct {
 	*configs.Loaded
-	Version        string // of this program
+	Version        string          // of this program
+	Given          configs.Sourced // what the configuration was loaded from
 	Environ        []string
 	Stdin          io.Reader
 	Stdout, Stderr io.Writer

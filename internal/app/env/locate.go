@@ -139,6 +139,12 @@ func (e *Env) namesOwnServer() bool {
 		(u.Hostname() == host || isLoopback(u.Hostname()) && isLoopback(host))
 }
 
+// IsLocal reports whether a host:port is on this machine.
+func IsLocal(address string) bool {
+	host, _, _ := net.SplitHostPort(address)
+	return isLoopback(host)
+}
+
 func isLoopback(host string) bool { return host == "localhost" || net.ParseIP(host).IsLoopback() }
 
 // Dialable returns the address at which this machine reaches a listener, or "" if the system chooses its port.

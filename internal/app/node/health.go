@@ -14,6 +14,9 @@ func (n *Node) reportHealth(command, name string) step {
 	return func(running context.Context) error {
 		reporter := status.NewReporter(n.Kafka, n.Topic(topology.Health), command, name, n.Logger)
 		reporter.Advertise(n.factsAddress)
+		if n.peers != nil {
+			reporter.AdvertiseFolder(n.peers.Folder())
+		}
 		n.reporter = reporter
 		n.parts.start("health reports", func(ctx context.Context) error {
 			reporter.Run(ctx, n.faults, func() bool { return running.Err() != nil })

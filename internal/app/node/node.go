@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
 	"weir/configs"
+	"weir/internal/app/beside"
 	"weir/internal/app/core"
 	"weir/internal/app/env"
 	"weir/internal/app/httpserver"
@@ -41,6 +42,7 @@ type Node struct {
 	certificate       *httpserver.Certificate         // of the view server; nil: HTTP without TLS
 	demo              *demo.Shop                      // nil: the data folder has no demo shop
 	server            atomic.Pointer[pipeline.Server] // nil until the view server has started
+	peers             *beside.Host                    // nil unless this is weir up
 	reporter          *status.Reporter                // nil until the other parts have started
 	factsAddress      string                          // where other view servers copy the store of facts; "": nowhere
 }
@@ -93,6 +95,12 @@ func inOrder(ctx context.Context, steps ...step) error {
 
 // RunProcess runs the processor groups until ctx ends.
 func (n *Node) RunProcess(ctx context.Context) error {
+	return n.runInstance(ctx, n.answerViewServers, n.probeCluster, n.followTrial, n.startTraces, n.prepareCluster,
+		n.reportACLs(configs.ACLsOfProcess), n.followSettings, n.followBooks, n.startGroups)
+}
+
+// runInstance takes the steps that start an instance, and then waits until ctx ends.
+func (n *Node) runInstance(ctx context.Context, steps ...step) error {
 	n.processes = true
 	tuning.LimitMemory(n.Env)
 	tuning.CollectForProcess()
@@ -110,10 +118,7 @@ func (n *Node) RunProcess(ctx context.Context) error {
 		return err
 	}
 	n.parts.start("cores", n.tuner().ShareCores)
-	err = inOrder(ctx, n.answerViewServers, n.probeCluster, n.followTrial, n.startTraces, n.prepareCluster,
-		n.reportACLs(configs.ACLsOfProcess), n.followSettings, n.followBooks, n.startGroups,
-		n.reportHealth("process", n.Instance))
-	if err != nil {
+	if err := inOrder(ctx, append(steps, n.reportHealth("process", n.Instance))...); err != nil {
 		return n.parts.abandon(ctx, err)
 	}
 	n.Logger.Info("processing", "groups", n.Groups, "instance", n.Instance, "guarantee", n.Guarantee,

@@ -39,7 +39,7 @@ func (n *Node) followSettings(ctx context.Context) (err error) {
 var errNeedsAliases = errors.New("a payment provider was connected")
 
 // useAliasesIfNeeded turns the aliases group on if a provider from the dashboard needs it. That is safe in weir up,
-// where no other instance reads the sources.
+// because the instances that have joined it stop with it.
 func (n *Node) useAliasesIfNeeded(context.Context) error {
 	if n.shared.Settings.RestartsForAliases = true; n.shared.Settings.NeedsAliases() {
 		n.Aliases.Use = string(configs.IntakeAlways)

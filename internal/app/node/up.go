@@ -74,7 +74,7 @@ func (n *Node) runUpOnce(ctx context.Context, started func(dashboard, kafka stri
 		return cmp.Or(err, ln.Close())
 	}
 	n.NoteAddresses(n.ViewsDir(), env.Addresses{Brokers: n.Kafka.Brokers, Server: n.addressOf(ln)})
-	err = inOrder(ctx, folder.NoteTrial, n.followTrial, n.keepProtections, n.startTraces, n.followSettings,
+	err = inOrder(ctx, n.preparePeers, folder.NoteTrial, n.followTrial, n.keepProtections, n.startTraces, n.followSettings,
 		n.useAliasesIfNeeded, func(ctx context.Context) error { return n.ensureUp(ctx, kafka) }, n.followBooks,
 		n.followTokens, n.startGroups, n.startClickHouseSink, n.reportHealth("up", n.serverName(ln)))
 	if err != nil {
@@ -82,6 +82,7 @@ func (n *Node) runUpOnce(ctx context.Context, started func(dashboard, kafka stri
 	}
 	n.parts.start("backups", func(ctx context.Context) error { return n.offerBackups(ctx, folder, kafka) })
 	n.parts.start("view server", func(ctx context.Context) error { return n.runServer(ctx, ln) })
+	n.parts.start("instances", n.admitPeers(n.addressOf(ln)))
 	if n.Up.Generate > 0 {
 		n.parts.start("generator", n.generateUp)
 	}

@@ -88,6 +88,9 @@ func Processors(cfg *configs.Config, deps core.Deps) ([]*engine.Runtime, error) 
 			continue
 		}
 		ec.Rebuilt = deps.Rebuilds.Hook(row.Name)
+		if deps.HasPeers != nil { // weir up usually has one partition, so its instances share the groups
+			ec.Spread = i
+		}
 		if !row.CopyTable || deps.Address != "" {
 			ec.Lent = deps.Lent
 		}
@@ -277,6 +280,7 @@ func EngineConfig(cfg *configs.Config, deps core.Deps) (engine.Config, error) {
 		RecoverAhead:    cfg.RecoverAhead,
 		Standby:         cfg.Standby,
 		Address:         deps.Address,
+		HasPeers:        deps.HasPeers,
 		Fault:           deps.Fault,
 		Logger:          deps.Logger,
 		Registry:        deps.Registry,

@@ -9,12 +9,10 @@ import (
 	"io/fs"
 	"log/slog"
 	"net"
-	"os"
-	"path/filepath"
-	"runtime"
 	"strings"
 	"time"
 
+	"weir/internal/support/socket"
 	"weir/topology/broker"
 )
 
@@ -22,56 +20,23 @@ import (
 // or token is needed. The client sends one line with the user's name, and receives the archive.
 
 const (
-	socketName    = "backup.sock"
-	maxSocketPath = 100 // bytes; the OS limit is 104 or 108
-	maxAuthor     = 200
-	stallLimit    = 5 * time.Minute // either side gives up after this long without progress
+	socketName = "backup.sock"
+	maxAuthor  = 200
+	stallLimit = 5 * time.Minute // either side gives up after this long without progress
 )
-
-// atSocket passes the socket's address to the callback. On Linux, it shortens a path that is too long by going through
-// /proc/self/fd.
-func (f Folder) atSocket(use func(address string) error) error {
-	address := filepath.Join(f.Config.DataDir, socketName)
-	if len(address) <= maxSocketPath || runtime.GOOS != "linux" {
-		return use(address)
-	}
-	dir, err := os.Open(f.Config.DataDir)
-	if err != nil {
-		return err
-	}
-	defer dir.Close()
-	return use(fmt.Sprintf("/proc/self/fd/%d/%s", dir.Fd(), socketName))
-}
 
 // Serve answers backup requests, one at a time, until ctx is cancelled. The caller must hold the folder's lock. The
 // audit callback runs before each archive is sent.
 func (f Folder) Serve(ctx context.Context, b *broker.Broker, audit func(author string), log *slog.Logger) error {
-	file := filepath.Join(f.Config.DataDir, socketName)
-	defer os.Remove(file)
-	return f.atSocket(func(address string) error {
-		_ = os.Remove(file) // left over from a killed process; Listen reports it if removal fails
-		ln, err := f.Network.Listen("unix", address)
-		if err != nil {
-			return err
-		}
-		defer ln.Close()
-		if err := os.Chmod(file, 0o600); err != nil {
-			return err
-		}
-		defer context.AfterFunc(ctx, func() { ln.Close() })()
-		for {
-			conn, err := ln.Accept()
-			if ctx.Err() != nil {
-				return nil
-			}
-			if err != nil {
-				return err
-			}
-			if err := f.answer(ctx, conn, b, audit); err != nil {
-				log.Warn("backup failed", "error", err)
-			}
+	return f.socket().Serve(ctx, func(conn net.Conn) {
+		if err := f.answer(ctx, conn, b, audit); err != nil {
+			log.Warn("backup failed", "error", err)
 		}
 	})
+}
+
+func (f Folder) socket() socket.File {
+	return socket.File{Dir: f.Config.DataDir, Name: socketName, Network: f.Network}
 }
 
 func (f Folder) answer(ctx context.Context, conn net.Conn, b *broker.Broker, audit func(author string)) error {
@@ -87,13 +52,7 @@ func (f Folder) answer(ctx context.Context, conn net.Conn, b *broker.Broker, aud
 
 // fetch requests an archive from the `weir up` process that uses the folder, and reports whether there is one.
 func (f Folder) fetch(ctx context.Context, to io.Writer, author string) (running bool, err error) {
-	var conn net.Conn
-	err = f.atSocket(func(address string) (err error) {
-		ctx, cancel := context.WithTimeout(ctx, stallLimit)
-		defer cancel()
-		conn, err = f.Network.DialContext(ctx, "unix", address)
-		return err
-	})
+	conn, err := f.socket().Dial(ctx, stallLimit)
 	if errors.Is(err, fs.ErrPermission) {
 		return true, fmt.Errorf("%w; run this command as the user that runs weir up", err)
 	}

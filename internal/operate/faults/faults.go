@@ -9,6 +9,7 @@ package faults
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	"weir/views/route"
@@ -114,8 +115,15 @@ func OfTasks(server string, tasks []route.TaskStatus, now time.Time) (all []Faul
 	return all
 }
 
+const deadInstance = "The instance "
+
+// IsDeadInstance reports whether a fault is about a weir process that has died. Its subject is then the name.
+func IsDeadInstance(f Fault) bool {
+	return f.Cause == Dead && strings.HasPrefix(f.Message, deadInstance)
+}
+
 func ofDead(r *Report) Fault {
-	what := "The instance "
+	what := deadInstance
 	if r.Role != Instance {
 		what = "The view server on "
 	}

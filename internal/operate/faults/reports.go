@@ -47,6 +47,7 @@ type Report struct {
 	StoppedAt time.Time `json:"stopped_at,omitzero"` // of the latest planned stop
 	Faults    []Fault   `json:"faults,omitempty"`
 	Address   string    `json:"address,omitempty"` // where a view server offers its store of facts
+	Folder    string    `json:"folder,omitempty"`  // the data folder of weir up, at which instances can join it
 }
 
 func (r *Report) key() string {
@@ -82,7 +83,7 @@ func Read(ctx context.Context, kafka client.Config, topic string) (all []Report,
 // Reporter publishes this process's report. In a view server, it also follows the others'.
 type Reporter struct {
 	all      *compacted.Map[Report]
-	identity Report // only its role, name and address
+	identity Report // only its role, name, address and folder
 
 	steadySince atomic.Pointer[time.Time] // nil while reports can't be written
 }
@@ -95,6 +96,9 @@ func NewReporter(kafka client.Config, topic client.TopicSpec, role, name string,
 
 // Advertise adds the address of this view server's store of facts to its reports. Call it before Run.
 func (r *Reporter) Advertise(address string) { r.identity.Address = address }
+
+// AdvertiseFolder adds the data folder of weir up to its reports. Call it before Run.
+func (r *Reporter) AdvertiseFolder(dir string) { r.identity.Folder = dir }
 
 // Name returns the name under which this process reports.
 func (r *Reporter) Name() string { return r.identity.Name }

@@ -31,7 +31,7 @@ type store struct {
 
 var stores = []store{
 	{fate: purged, files: `topology/broker topology/engine views/assessments/store.go internal/figures/facts/store
-		views/queue/store.go internal/support/filecopy`},
+		views/queue/store.go internal/support/filecopy internal/app/beside`},
 	{fate: follows, memory: `topology/engine topology/lists.Table topology/lists.shard topology/rule.storedLists
 		topology/rule.Current topology/metric.Current processors/orders.sets
 		topology/erasure.Requests internal/figures/derived internal/fraud/rules.NoiseWatch internal/fraud/rules.Follower
@@ -44,7 +44,7 @@ var stores = []store{
 		views/query.Kept views/query.Trail internal/figures/questions.factsTrail
 		views.Facts internal/figures/facts/store views/verdict/push.alerted views/verdict/push.Recorder
 		internal/fraud/linkkeys internal/files/register views/verdict/push.Probe views.linkWatch
-		views.largeCases`},
+		views.largeCases internal/operate/dataflow.census`},
 	{fate: transient,
 		files: `topology/sheet/join/sorter.go topology/sheet/strings.go views/imports/events.go views/backtest/rows.go`,
 		memory: `internal/shops/ingest.Producer internal/shops/ingest.queued
@@ -59,6 +59,7 @@ var stores = []store{
 		internal/app/core/keys.go internal/app/node/protections.go internal/app/env/locate.go
 		views/doctor/folder.go views/imports/folder.go`,
 		memory: `internal/app/node.Node internal/app/httpserver.Certificate
+		internal/app/beside internal/operate/dataflow.meter
 		internal/fraud/rules.stats topology/access topology/broker
 		topology/client topology/enrich topology/products topology/registry views/route.clientLimiter
 		internal/figures/questions.overviewCache views.linkPace views/monitors.Watcher
