@@ -139,7 +139,7 @@ else
 endif
 
 .PHONY: integration
-integration: ## test with Apache Kafka, PostgreSQL, kcat and Schemathesis, and run the manual's commands
+integration: $(NODE_MODULES) ## test with Apache Kafka, PostgreSQL, kcat and Schemathesis, and run the manual's commands
 	@$(RUN_TIER)
 
 .PHONY: quality

@@ -224,11 +224,11 @@ func TestBrowserTellsQuietFromStuck(t *testing.T) {
 	}{
 		{"a busy shop", -time.Hour, -time.Hour, "Live", "true", "0", ""},
 		{"a backlog", -time.Hour, 12 * time.Minute, "As of then", "false", "0",
-			"weir is working through a backlog, so the latest numbers will still rise. See System health for details."},
+			"weir is working through a backlog, so the latest numbers will still rise. See Pipeline for details."},
 		{"a quiet shop", 12 * time.Minute, -time.Hour, "Live", "true", "0",
 			"All events have been processed. The shop isn’t sending new ones."},
 		{"records that wait", 12 * time.Minute, 11 * time.Second, "As of then", "false", "some",
-			"Events are waiting to be processed, or the delay is unknown. See System health for details."},
+			"Events are waiting to be processed, or the delay is unknown. See Pipeline for details."},
 		{"a quiet shop", 3 * time.Hour, -time.Hour, "Live", "true", "0",
 			"All events have been processed. The shop isn’t sending new ones."},
 	} {

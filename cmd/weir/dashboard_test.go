@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"weir/internal/dev/testkit/clickhousetest"
+	"weir/internal/dev/testkit/kafkatest"
 	"weir/internal/dev/testkit/tier"
 )
 
@@ -43,6 +44,14 @@ func TestQuestionsInABrowserWithClickHouse(t *testing.T) {
 	if !asked.Load() {
 		t.Error("ClickHouse wasn't asked for the customers' first orders")
 	}
+}
+
+// TestThePipelineInABrowserOnKafka repeats an engineer's tasks on three instances, of which one freezes and dies.
+func TestThePipelineInABrowserOnKafka(t *testing.T) {
+	tier.Integration(t)
+	t.Parallel()
+	kafkatest.Start(t) // skips the test without Java; its own broker has the default names of topics to itself
+	runInBrowser(t, "kafka.test.mjs")
 }
 
 func runInBrowser(t *testing.T, file string, env ...string) {

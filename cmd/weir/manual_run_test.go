@@ -216,6 +216,10 @@ func (r *reader) bash(page, script string) {
 				process.kill()
 				return
 			}
+			if script == "weir process\n" { // it joins the reader's weir up
+				r.local.awaitInstances(2)
+				defer r.local.awaitInstances(1)
+			}
 			_ = cmd.Process.Signal(syscall.SIGINT) // Ctrl-C
 			process.finished()
 			return

@@ -46,8 +46,8 @@ export function guards(at) {
     await close(page)
   })
 
-  test('System health has the history of the lag', async () => {
-    const { page, shop } = await visit('/operations')
+  test('Pipeline has the history of the lag', async () => {
+    const { page, shop } = await visit('/pipeline')
     await until('the lag is measured', async () => (await shop.get('/v1/status/lag')).points.length > 0)
     const chart = `document.querySelector('[aria-labelledby=p-lag] .ch')?.ariaLabel`
     await shows(page, 'the chart', chart, /^Lag by minute\. The peak was [\d,]+ records?\.$/)

@@ -54,6 +54,11 @@ export async function pages(shop) {
     { name: 'connect', path: '/connect' },
     { name: 'kafka', path: '/connect/kafka' },
     { name: 'notifications', path: '/notifications' },
+    { name: 'pipeline', path: '/pipeline' },
+    { name: 'pipeline-events', path: '/pipeline/events' },
+    { name: 'pipeline-tables', path: '/pipeline/tables' },
+    { name: 'pipeline-letters', path: '/pipeline/dead-letters' },
+    { name: 'pipeline-metrics', path: '/pipeline/metrics' },
     { name: 'operations', path: '/operations' },
     { name: 'people', path: '/people' },
   ]

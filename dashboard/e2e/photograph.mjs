@@ -17,7 +17,7 @@ export async function scratchWeir(...flags) {
   const folder = mkdtempSync(join(tmpdir(), 'weir-picture-'))
   const weir = await up({ after: kill => process.once('exit', kill) }, folder, ...flags)
   process.once('exit', () => rmSync(folder, { recursive: true, force: true }))
-  return { ...weir, get: async path => (await fetch(weir.url + path)).json() }
+  return { ...weir, folder, get: async path => (await fetch(weir.url + path)).json() }
 }
 
 /** Saves a picture of the window, or of the element that a selector matches, in docs/pictures. */

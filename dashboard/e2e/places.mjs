@@ -52,7 +52,9 @@ export function places(at) {
       ['/customers', 'Analytics > Customers', '/reports/customers'],
       ['/entities', 'Orders > All orders', '/orders'],
       ['/entities/' + alert.entity.replace(':', '/'), 'Orders > All orders'],
-      ['/operations?group=entities', 'Settings > System health'],
+      ['/operations', 'Settings > System health'],
+      ['/operations?group=entities', 'Pipeline > Flow', '/pipeline?group=entities'],
+      ['/operations?reason=json', 'Pipeline > Dead letters', '/pipeline/dead-letters?reason=json'],
       [`/fraud/${alert.id}?sort=risk`, 'Inbox > Inbox'],
     ]) {
       await page.goto(shop.url + path)

@@ -1,6 +1,7 @@
 // A shop with a past: the real binary in a folder of its own, on free ports, with a seeded replay in it. What comes after NOON is kept back,
 // to be sent while somebody looks.
 import { execFile, spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -29,15 +30,17 @@ export async function until(what, ask, patience = PATIENCE_MS) {
 }
 
 /** A port that nobody listens on, below those that the system gives to connections: it is still free after a restart. */
-const vacant = () => new Promise(done => {
+export const vacant = () => new Promise(done => {
   const port = FIRST_PORT + Math.floor(Math.random() * (LAST_PORT + 1 - FIRST_PORT)), s = createServer()
   s.once('error', () => done(vacant())).listen(port, '127.0.0.1', () => s.close(() => done(port)))
 })
 
 export class Shop {
+  others = [] // its further processes
+
   /** Starts a shop without events. `settings` has environment variables for weir. */
   static async empty(settings = {}) {
-    const shop = new Shop()
+    const shop = new this()
     shop.settings = settings
     shop.folder = mkdtempSync(join(tmpdir(), 'weir-e2e-'))
     shop.listen = `127.0.0.1:${await vacant()}`
@@ -91,9 +94,18 @@ export class Shop {
     await gone
   }
 
-  kill() { this.process?.kill('SIGKILL') }
+  /** Starts a further weir in the shop's folder and with its settings. It ends with the shop. */
+  spawn(args) {
+    const other = spawn(BINARY, args, { env: { ...env, ...this.settings }, cwd: this.folder, stdio: 'ignore' })
+    this.others.push(other)
+    return other
+  }
+
+  kill() { for (const one of [this.process, ...this.others]) one?.kill('SIGKILL') }
 
   async close() {
+    const running = this.others.filter(other => other.exitCode == null && other.signalCode == null)
+    await Promise.all(running.map(other => other.kill('SIGKILL') && once(other, 'exit')))
     await this.crash()
     rmSync(this.folder, { recursive: true, force: true })
   }

@@ -140,21 +140,24 @@ func (h *History) Wait(group, topic string, partition int) (time.Duration, bool)
 // Stands tells whether a group has not moved in a partition for as long as the samples reach back, at least Lagging, although there
 // were records to read.
 func (h *History) Stands(group, topic string, partition int) bool {
+	return h.Stood(group, topic, partition) >= Lagging
+}
+
+// Stood returns for how long a group hasn't moved in a partition with unread records, as far as the samples reach.
+func (h *History) Stood(group, topic string, partition int) (stood time.Duration) {
 	if len(h.samples) == 0 {
-		return false
+		return 0
 	}
 	now := h.newest()
 	read := now.at(Key{group, topic}, partition)
 	for i := range slices.Backward(h.samples) {
 		s := &h.samples[i]
 		if s.at(Key{group, topic}, partition) != read || s.at(Key{Topic: topic}, partition) <= max(read, 0) {
-			return false
+			break
 		}
-		if now.At.Sub(s.At) >= Lagging {
-			return true
-		}
+		stood = now.At.Sub(s.At)
 	}
-	return false
+	return stood
 }
 
 // Left is how long a reader needs that is so many records behind, reads so many a second and has so many more written to it meanwhile.

@@ -282,7 +282,7 @@ func TestAFailedTestSaysWhyWithoutInternalDetails(t *testing.T) {
 	m := s.monitor("metric: net_sales, when: below, limit: 5")
 	for cause, want := range map[error]string{
 		&query.ParamError{Detail: "too slow; ask less"}:      "its query keeps failing: too slow; ask less",
-		&query.NotReadyError{Table: "facts", Why: "down"}:    "facts cannot be read yet: down; check System health",
+		&query.NotReadyError{Table: "facts", Why: "down"}:    "facts cannot be read yet: down; see Pipeline",
 		errors.New("open /data/facts/7: input/output error"): hidden,
 	} {
 		stored.Scanning = func(context.Context) error { return cause }

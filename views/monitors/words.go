@@ -80,7 +80,7 @@ func problemOf(err error) string {
 	case errors.As(err, new(*query.NotReadyError)), errors.As(err, new(huma.StatusError)),
 		errors.Is(err, figures.ErrBehind):
 		cause, _, _ := strings.Cut(err.Error(), ". ") // without the advice to try again
-		return cause + "; check System health"
+		return cause + "; see Pipeline"
 	case errors.Is(err, context.DeadlineExceeded):
 		return "its query takes too long; use a shorter period or a simpler filter"
 	}

@@ -19,7 +19,9 @@ func (s *Source) Follow(ctx context.Context) error {
 	for range retry.Ticks(ctx, caughtUpEvery) {
 		status, err := s.Status(ctx) // on error, the views keep reporting their last caught-up time
 		if err == nil {
-			s.recordLag(&status, time.Now())
+			if s.recordLag(&status, time.Now()); s.OnSample != nil {
+				s.OnSample(&status)
+			}
 		}
 		s.noteReached(ctx, err)
 	}

@@ -38,6 +38,10 @@ func (s *Source) groupStatus(name string, lag kadm.DescribedGroupLag) GroupStatu
 		}
 	}
 	g.Instances = len(instances)
+	for i := range lag.Members {
+		g.Members = append(g.Members, client.InstanceOf(&lag.Members[i]))
+	}
+	slices.Sort(g.Members)
 	slices.SortFunc(g.Partitions, func(a, b PartitionStatus) int {
 		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
 	})
@@ -91,7 +95,7 @@ func (s *Source) partitionStatus(group, state string, m kadm.GroupMemberLag, o f
 	case state != stable:
 		p.State = PartitionRebalancing
 	case o.Verdict == flow.Stuck && p.LagRecords > 0:
-		p.State = PartitionStalled
+		p.State, p.StalledSeconds = PartitionStalled, s.history.Stood(group, m.Topic, int(m.Partition)).Seconds()
 	case p.LagSeconds != nil && *p.LagSeconds >= flow.Lagging.Seconds():
 		p.State = PartitionCatchingUp
 	default:

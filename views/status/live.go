@@ -47,6 +47,7 @@ func (s *Source) live(a *asked) *LiveStatus {
 	}
 	l := &LiveStatus{Connections: int64(m["connections"]), Subscriptions: int64(m["subscriptions"]), Shared: int64(m["cohorts"]),
 		Merged: int64(m["merged_deltas_total"]), Gaps: int64(m["gaps_total"]), Refused: int64(m["refused_total"]), Closed: map[string]int64{}}
+	l.Frames = int64(m["frames_total"])
 	rate := func(name string) *float64 {
 		if r, ok := s.history.CountRate(name); ok {
 			return &r

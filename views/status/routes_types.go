@@ -68,6 +68,7 @@ type GroupStatus struct {
 	Name       string            `json:"name"`
 	State      string            `json:"state" doc:"Kafka's group state, such as Stable, Empty or PreparingRebalance"`
 	Instances  int               `json:"instances"`
+	Members    []string          `json:"members,omitempty" doc:"all its instances, also those without partitions"`
 	Standbys   []string          `json:"standbys" doc:"instances that keep copies of the tables so that they can take over immediately"`
 	LagRecords int64             `json:"lag_records"`
 	LagSeconds *float64          `json:"lag_seconds" doc:"how long the oldest unread record has waited, estimated from the last minute of offsets; null if unknown"`
@@ -93,6 +94,8 @@ type PartitionStatus struct {
 	Verdict    string     `json:"verdict,omitempty" enum:"keeps_up,catches_up,falls_behind,stuck" doc:"whether the group keeps up with this partition number across all its topics; absent until measured"`
 	Left       *float64   `json:"seconds_left,omitempty" doc:"estimated time to catch up at current rates"`
 	Watermark  *time.Time `json:"watermark"`
+
+	StalledSeconds float64 `json:"stalled_seconds,omitempty" doc:"how long it has been stalled, up to a minute"`
 }
 
 // The states of a partition.
@@ -152,6 +155,7 @@ type LiveStatus struct {
 	BytesRate     *float64         `json:"bytes_per_second" doc:"before compression"`
 	FramesRate    *float64         `json:"frames_per_second"`
 	MergedShare   *float64         `json:"merged_share" doc:"fraction of current frames that merge several updates for a slow client"`
+	Frames        int64            `json:"frames,omitempty" doc:"frames sent since startup"`
 	Merged        int64            `json:"merged" doc:"merged frames since startup"`
 	Gaps          int64            `json:"gaps" doc:"snapshots sent since startup because a client missed too many updates to merge"`
 	Refused       int64            `json:"refused" doc:"connections refused before the WebSocket upgrade, since startup"`

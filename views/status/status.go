@@ -38,6 +38,8 @@ type Config struct {
 	Now       func() time.Time
 	IsMuted   bool
 	Probes    Probes // may be set until the first request
+	// OnSample, if set, gets each status that Follow fetches, so that a history of it needs no further requests.
+	OnSample func(*Status)
 }
 
 // Source asks the cluster about the groups and the views about exact counts. However many ask it, it asks Kafka once a

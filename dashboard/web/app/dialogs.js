@@ -23,8 +23,8 @@ export function Status({ onClose, canPause }) {
       >Some figures are behind. They catch up by themselves.</p>`}
     ${v.isImported && html`<p class="muted sm">All orders are imported. Connect your shop to see new ones.</p>`}
     ${v.quietS != null && !v.isEmpty && !v.isImported && html`<p class="muted sm">All events have been processed. The shop isn’t sending new ones.</p>`}
-    ${v.catchingUp && !v.isLoading && html`<p class="muted sm">weir is working through a backlog, so the latest numbers will still rise. See <a class="link" href="/operations">System health</a> for details.</p>`}
-    ${v.state === 'stale' && html`<p class="muted sm">Events are waiting to be processed, or the delay is unknown. See <a class="link" href="/operations">System health</a> for details.</p>`}
+    ${v.catchingUp && !v.isLoading && html`<p class="muted sm">weir is working through a backlog, so the latest numbers will still rise. See <a class="link" href="/pipeline">Pipeline</a> for details.</p>`}
+    ${v.state === 'stale' && html`<p class="muted sm">Events are waiting to be processed, or the delay is unknown. See <a class="link" href="/pipeline">Pipeline</a> for details.</p>`}
     ${(v.state === 'reconnecting' || v.state === 'offline') && html`<button class="btn" onClick=${retry}><${Icon} name="refresh" size="14" />Reconnect now</button>`}
     ${canPause && html`<button class="btn" autofocus
       onClick=${e => { setPaused(!paused.value); e.target.closest('dialog').close() }}>

@@ -1,65 +1,21 @@
-// Operations: what flows, what waits, what recovers, and what could not be taken.
+// System health: how far apart the sources are in event time, and how live clients and receivers are doing.
 import { useRef } from 'preact/hooks'
 import { html } from '../html.js'
 import { Icon } from '../icons.js'
 import { Asked, Panel, Spark, State } from '../parts.js'
-import { useAsk, useLive } from '../api.js'
-import { route, set } from '../router.js'
+import { useLive } from '../api.js'
 import { plural, sentence } from '../say.js'
-import { STATES, partitionsOf, perSecond, plain, records, verdictOf } from '../flow.js'
-import { Topology } from './topology.js'
-import { Lag } from '../pages/operations/lag.js'
 import * as f from '../format.js'
 
 export function Operations() {
-  const of = useLive('/v1/status', { interval: 1000 }), graph = useAsk('/v1/topology'), s = of.data, past = useRef({ at: '', list: [] }).current
+  const of = useLive('/v1/status', { interval: 1000 }), s = of.data, past = useRef({ at: '', list: [] }).current
   if (s && past.at !== s.measured?.at) Object.assign(past, { at: s.measured?.at, list: [...past.list, s.live ?? {}].slice(-60) })
-  const chosen = route.value.params.get('group'), group = s?.groups.find(g => plain(g.name) === chosen) ?? s?.groups.find(g => partitionsOf(g).some(p => p.state !== 'running')) ?? s?.groups[0]
-  const showsTopology = route.value.params.has('topology')
-  const change = s?.changes?.[0], events = s?.groups.find(g => plain(g.name) === 'orders')?.records_per_second
   return html`<main class="main" id="main" tabindex="-1">
-  <div class="head"><h1>System health</h1>${s && html`<p>${[events != null && `${perSecond(events).replace('/s', '')} events/s in`, plural(new Set(s.groups.flatMap(g => g.partitions.map(p => p.instance).filter(Boolean))).size, 'instance'),
-    change && `${f.newDay(Date.parse(change.at), Date.now())} ${f.hms(Date.parse(change.at))} ${[change.joined.length && change.joined.join(', ') + ' joined', change.left.length && change.left.join(', ') + ' left'].filter(Boolean).join(', ')} ${plain(change.group)}`,
-    s.awaiting_order > 0 && `${plural(s.awaiting_order, 'event')} waiting for an order`].filter(Boolean).join(' · ')}</p>`}
-    <span class="sp"></span><button class="link sm" aria-expanded=${showsTopology}
-      onClick=${() => set({ topology: showsTopology ? '' : '1' })}>For developers: topology</button></div>
-  ${showsTopology && html`<${Panel} id="p-topo" title="Topology" what="rate and lag per connection; select a group to see its partitions" span="12" table=${() => edgeTable(s)}
-      controls=${html`<div class="legend hide-s"><span><svg viewBox="0 0 16 10" aria-hidden="true"><path class="edge lag" d="M0 5h16" stroke-width="2.5" /></svg>Lagging</span>
-      <span><svg viewBox="0 0 16 10" aria-hidden="true"><path class="edge fb" d="M0 5h16" stroke-width="1.5" /></svg>Feedback</span></div>`}>
-    <${Asked} of=${of} height="340">${s && (graph.data ? html`<${Topology} s=${s} graph=${graph.data} chosen=${group?.name} />` : html`<div class="topo"></div>`)}<//><//>`}
-  <div class="grid ops-grid"><${Partitions} of=${of} group=${group} /><${Recoveries} of=${of} /></div>
-  <div class="grid"><${Lag} /></div>
+  <div class="head"><h1>System health</h1>
+    ${s?.awaiting_order > 0 && html`<p>${plural(s.awaiting_order, 'event')} waiting for an order</p>`}
+    <span class="sp"></span><a class="link sm" href="/pipeline">Lag, partitions and dead letters are under Pipeline</a></div>
   <div class="grid"><${Skew} of=${of} /><${Clients} of=${of} past=${past.list} /></div>
 </main>`
-}
-
-const edgeTable = s => ({ name: 'topology', head: ['From', 'To', 'Type', { word: 'Records/s', r: true, write: v => f.number(v, 1) }, { word: 'Lag (records)', r: true, write: v => f.number(v) }, { word: 'Lag (s)', r: true, write: v => f.number(v, 1) }, 'State'],
-  rows: (s?.edges ?? []).map(e => [e.from, e.to, e.kind, e.records_per_second, e.lag_records, e.lag_seconds, e.lagging ? 'lagging' : 'keeping up']) })
-
-function Partitions({ of, group }) {
-  const list = partitionsOf(group), standbys = group?.standbys ?? []
-  const instances = [...new Set([...list.map(p => p.instance), ...standbys])].sort()
-  const count = state => list.filter(p => p.state === state).length, left = new Map(of.data?.recoveries?.filter(r => r.kind === 'group' && r.name === group?.name).map(r => [r.partition, r]))
-  return html`<${Panel} id="p-parts" title="Partitions" span="8" controls=${of.data && html`<div class="seg s" role="group" aria-label="Group">${of.data.groups.map(g => html`<button aria-pressed=${g === group} onClick=${() => set({ group: plain(g.name) })}>${plain(g.name)}</button>`)}</div>`}
-      footer=${list.length > 0 && html`<div class="legend">${Object.entries(STATES).filter(([state]) => state === 'running' || count(state)).map(([state, [kind, word]]) => html`<span><span class=${'cell key ' + kind}></span>${word} ${count(state)}</span>`)}</div>
-      <span class="sp"></span><span>${count('stalled') ? 'stalled: either restoring its table or stuck; check the log' : [verdictOf(group), 'numbers show the lag in records'].filter(Boolean).join(' · ')}</span>`}>
-    <${Asked} of=${of} height="160">${list.length === 0 ? html`<${State} icon="inbox" title="No group is processing yet">Start the groups with weir process or weir up.<//>`
-    : html`<div class="scroll" tabindex="0" role="region" aria-label="Partitions and instances"><table class="pgrid-t"><thead><tr><td></td>${list.map(p => html`<th scope="col">p${p.p}</th>`)}</tr></thead>
-      <tbody>${instances.map(name => html`<tr><th scope="row" class="ell" title=${name}>${name || 'unassigned'}</th>${list.map(p => p.instance !== name ? html`<td>${standbys.includes(name)
-          ? html`<span class="cell sb" title=${`${name} keeps a standby copy of this table for fast failover`}>copy</span>` : html`<span class="cell none"></span>`}</td>` : html`<td>
-        <span class=${'cell ' + STATES[p.state][0]} title=${[verdictOf(p.inputs[0] ?? {}), ...p.inputs.map(i => `${i.topic}/${i.partition}: ${f.number(i.lag_records)} behind${i.lag_seconds ? `, ${f.age(i.lag_seconds)}` : ''}, at ${i.committed_offset} of ${i.end_offset}`)].filter(Boolean).join('\n')}>
-        <span>${records(p.lag)}<span class="sr">, ${STATES[p.state][1]}</span></span>${left.get(p.p)?.progress != null && html`<i style=${{ width: left.get(p.p).progress * 100 + '%' }}></i>`}</span></td>`)}</tr>`)}</tbody></table></div>`}<//><//>`
-}
-
-function Recoveries({ of }) {
-  const list = of.data?.recoveries ?? [], sum = list.reduce((a, r) => a + (r.records_per_second ?? 0), 0), end = list.reduce((a, r) => r.seconds_left == null ? NaN : Math.max(a, r.seconds_left), 0)
-  const leftOf = r => r.seconds_left == null ? '–' : f.durationText(r.seconds_left)
-  return html`<${Panel} id="p-rec" title="Recovery" what="tables and groups that are behind" footer=${list.length > 0 && html`${perSecond(sum)} in total<span class="sp"></span><b class="b total">${isNaN(end) ? 'time left unknown' : f.durationText(end) + ' left'}</b>`}>
-    <${Asked} of=${of} height="160">${list.length === 0 ? html`<${State} icon="check" title="Everything is up to date">All tables are loaded, and all groups are keeping up.<//>`
-    : html`<ul class="recs">${list.slice(0, 5).map(r => html`<li key=${r.kind + r.name + r.partition}><div class="row sm"><b class="b ell">${plain(r.name)}/p${r.partition}</b><span class="muted nw">${r.progress == null ? '' : f.percent(r.progress, 0) + '%'}</span>
-      <span class="sp"></span><span class="muted nw">${r.state === 'stalled' ? 'stalled' : perSecond(r.records_per_second)}</span><span class="b nw left">${leftOf(r)}</span></div>
-      <div class="prog" role="img" aria-label=${`${STATES[r.state]?.[1]}, ${f.number(r.lag_records)} records behind`}><i style=${{ width: (r.progress ?? 0) * 100 + '%' }}></i></div></li>`)}
-      ${list.length > 5 && html`<li class="sm muted">and ${f.number(list.length - 5)} more partitions</li>`}</ul>`}<//><//>`
 }
 
 const TICKS = [1, 5, 15, 60, 300, 900, 3600, 6 * 3600, 86400, 7 * 86400, 30 * 86400]

@@ -129,7 +129,7 @@ export const PAGES = {
     load: () => import('../pages/people/people.js').then(m => m.People),
   },
   '/operations': {
-    place: 'Settings', title: 'System health', key: 'p', words: 'operations kafka lag partitions dead letters',
+    place: 'Settings', title: 'System health', key: 'p', words: 'operations watermarks live clients receivers',
     load: () => import('./operations.js').then(m => m.Operations),
   },
   '/query-api': {
@@ -160,5 +160,6 @@ export function movedTo({ path: [page, id, entity], params }) {
     case '/cases': return '/inbox?show=' + (tab === 'operations' ? 'stuck' : 'cases')
     case '/customers': return '/reports/customers'
     case '/entities': return '/orders'
+    case '/operations': return has('reason', 'letter') ? '/pipeline/dead-letters' : has('topology', 'group') && '/pipeline'
   }
 }

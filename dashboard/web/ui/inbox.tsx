@@ -24,7 +24,7 @@ export const openIncidents = computed(() => {
 export const silenced = computed(() => incidentList.value.data?.incidents.filter(i => i.silence) ?? [])
 export const stuck = signal<Loaded<api.FindingList>>(NOT_LOADED)
 export const advice = signal<Loaded<api.AdviceList>>(NOT_LOADED)
-const deadLetters = signal(0)
+export const deadLetters = signal(0)
 
 /** Whether the server has cases. Without fraud detection, requests about them would only fail. */
 export const hasCases = computed(() => !!openCases.value)

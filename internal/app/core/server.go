@@ -107,6 +107,9 @@ func (c *Server) Serve(features []route.Feature) http.Handler {
 // Masks returns what all features have declared about personal data. It is empty before Serve.
 func (c *Server) Masks() route.Masks { return c.masks }
 
+// Copies returns the open partitions of the tables.
+func (c *Server) Copies() *engine.Copies { return c.copies }
+
 // Register adds collectors to /metrics.
 func (c *Server) Register(collectors ...prometheus.Collector) {
 	if c.Registry != nil {

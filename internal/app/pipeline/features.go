@@ -10,6 +10,7 @@ import (
 	"weir/internal/files/connect"
 	"weir/internal/files/register"
 	"weir/internal/fraud"
+	"weir/internal/operate/dataflow"
 	"weir/internal/operate/deadletters"
 	"weir/internal/operate/lookup"
 	"weir/internal/operate/tail"
@@ -56,6 +57,7 @@ func (s *Server) features(c *core.Server) ([]route.Feature, error) {
 		settings.NewFeature(c.SettingsRoutes, c.Settings, c.Registry),
 		connect.NewFeature(c),
 		deadletters.NewFeature(c),
+		dataflow.NewFeature(c),
 		tail.NewFeature(c),
 		lookup.NewFeature(c),
 		names.NewFeature(c, stores.List),

@@ -63,8 +63,8 @@ const headlineOf = (i: api.Incident) => withError(i.title, i.kind === 'failing' 
 function judge({ list, day, resolved, totals, isSmall }: Props, recent: ReturnType<typeof usePayments>): Words {
   const unsure = { tone: 'warn', icon: 'off', headline: 'We can’t tell right now' } as const
   const operations = (
-    <a class="link" href="/operations">
-      System health
+    <a class="link" href="/pipeline">
+      Pipeline
     </a>
   )
   if (!list) return { ...unsure, state: 'Unknown', text: <>weir couldn’t check for incidents. See {operations}.</> }
@@ -210,8 +210,8 @@ function despite(trouble: string | undefined, incident: api.Incident | undefined
   const text = (
     <>
       {trouble} See{' '}
-      <a class="link" href="/operations">
-        System health
+      <a class="link" href="/pipeline">
+        Pipeline
       </a>
       .
     </>
