@@ -158,16 +158,17 @@ func traitsOf(f *Facts) (t Traits) {
 	client, card := order.ClientOf(e), order.CardOf(e)
 	ip := event.IPEntity(client.GetIp())
 
-	// The user agent of a payment isn't stored once its order is known. That a client names none is a trait too.
-	agent := client.GetUserAgent()
+	// The user agent of a payment isn't stored once its order is known. Having no browser or no account is a trait too,
+	// but only of an order: some shops create it after the payment, so all their declines would lack both.
+	agent, buyer := client.GetUserAgent(), ""
 	if order.Created {
-		agent = order.GetClient().GetUserAgent()
+		agent, buyer = cmp.Or(order.GetClient().GetUserAgent(), "none"), buyerKind(f)
 	}
 
 	for i, text := range [...]string{
 		traitProduct:     cmp.Or(mainItem(order).GetProductId(), mainItem(order).GetName()),
-		traitBuyer:       buyerKind(f),
-		traitBrowser:     cmp.Or(agent, "none"),
+		traitBuyer:       buyer,
+		traitBrowser:     agent,
 		traitBIN:         card.GetBin(),
 		traitCardCountry: card.GetCountry(),
 		traitFunding:     card.GetFunding(),

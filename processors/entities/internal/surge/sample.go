@@ -125,6 +125,22 @@ func (s *summary) add(o *table.Observation, p *rule.ShopPayment) {
 	}
 }
 
+// payers estimates how many buyers with a pattern have paid. That includes those who only had it when they tried: an
+// order that arrives with the payment may show them to be regulars, or change their traits.
+func (s *summary) payers(p pattern) float64 {
+	n := s[paid].count(p)
+	for _, series := range [...]int{paid, regularsPaid} {
+		for _, b := range s[series].buyers {
+			i, hasTried := s[tried].find(b.hash)
+			isCounted := series == paid && p.matches(&b.traits)
+			if hasTried && !isCounted && p.matches(&s[tried].buyers[i].traits) {
+				n += 1 / min(s[series].rate(), s[tried].rate())
+			}
+		}
+	}
+	return n
+}
+
 // removeOrders takes the buyers of some orders out of the summary, and reports whether it had any.
 func (s *summary) removeOrders(isRemoved func(order uint32) bool) (hadAny bool) {
 	for i := range s {

@@ -147,6 +147,21 @@ func TestASurgeEndsOnceItsBuyersPay(t *testing.T) {
 	}
 }
 
+func TestASurgeEndsInAShopWhoseOrdersFollowTheirPayments(t *testing.T) {
+	for name, disguise := range map[string]func(int, *shopper){"one amount": sticker, "nothing": func(int, *shopper) {}} {
+		w := newTrade(t, 1)
+		w.ordersFollow = true
+		w.attack(40, 10*time.Second, 0, disguise)
+		w.fill(600, incident.Add(30*time.Hour))
+
+		d := newDetector(t).playLive(w.observations)
+		stopped, _ := w.count(d, "bot")
+		if challenged, _ := w.count(d, "honest"); stopped < 20 || challenged > 3*fullCredit {
+			t.Errorf("with %s in common, %d of 40 bots and %d honest buyers were challenged", name, stopped, challenged)
+		}
+	}
+}
+
 func TestBuyersWhoPassTheChallengeDoNotWithdrawANewSurge(t *testing.T) {
 	w := newTrade(t, 1)
 	for n := range 16 {

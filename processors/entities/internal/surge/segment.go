@@ -116,7 +116,7 @@ func (s *Segment) covers(minute int32) bool { return s.from <= minute && minute 
 // review extends or ends the surge by what its buyers did in a minute. A challenged bot is never declined, so every
 // attempt that isn't paid counts as a failure. Honest buyers pass the challenge, so a surge can't prolong itself.
 func (s *Segment) review(minute int32, of *summary) {
-	attempts, payments := of[tried].count(s.pattern), of[paid].count(s.pattern)
+	attempts, payments := of[tried].count(s.pattern), of.payers(s.pattern)
 	last := s.reviews[len(s.reviews)-1]
 	next := review{minute, min(last.credit+int32(math.Round(attempts-2*payments)), fullCredit), last.until}
 

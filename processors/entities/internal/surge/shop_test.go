@@ -47,6 +47,8 @@ type trade struct {
 	roles        map[string]string // by order id
 	// declineCode, if set, returns the reason for which a payment fails whatever its card, or "".
 	declineCode func(who shopper, at time.Time) string
+	// ordersFollow makes an order known only once it is paid, as with Shopify and a payment provider.
+	ordersFollow bool
 }
 
 func newTrade(t testing.TB, seed uint64) *trade {
@@ -91,13 +93,20 @@ func (w *trade) order(at time.Time, who shopper, role string, results ...string)
 		row.CustomerId, row.CustomerCreatedAtMs = "c"+who.email, at.Add(-who.accountAge).UnixMilli()
 	}
 
+	unordered := &table.Order{EmailHash: who.email, EmailDomain: who.domain}
 	for _, reason := range results {
 		result := event.PaymentCaptured
 		if reason != "" {
 			result = event.PaymentFailed
 		}
-		w.observe(id, row, who, event.PaymentAttempted, at, "")
-		w.observe(id, row, who, result, at.Add(2*time.Second), reason)
+		known := row
+		if w.ordersFollow {
+			known = unordered
+		}
+		if w.observe(id, known, who, event.PaymentAttempted, at, ""); reason == "" {
+			row.Entries, known = known.Entries, row
+		}
+		w.observe(id, known, who, result, at.Add(2*time.Second), reason)
 		at = at.Add(30 * time.Second)
 	}
 }
