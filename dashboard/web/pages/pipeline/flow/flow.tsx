@@ -25,8 +25,16 @@ export function Flow() {
     <>
       <Headline pipeline={asked.stale ? null : pipeline} />
       <div class="grid">
-        <Panel id="p-flow" title="Flow of events" what="with each node’s lag and watermark; select one to see its partitions" span={12} table={() => edgeTable(pipeline)}>
-          <Asked of={asked} height={330}>{pipeline && <Graph pipeline={pipeline} chosen={chosen?.id} />}</Asked>
+        <Panel
+          id="p-flow"
+          title="Flow of events"
+          what="with each node’s lag and watermark; select one to see its partitions"
+          span={12}
+          table={() => edgeTable(pipeline)}
+        >
+          <Asked of={asked} height={330}>
+            {pipeline && <Graph pipeline={pipeline} chosen={chosen?.id} />}
+          </Asked>
         </Panel>
         {chosen && <NodePanel node={chosen} />}
         {pipeline && <Instances pipeline={pipeline} />}
@@ -43,15 +51,22 @@ function Headline({ pipeline }: { pipeline: api.Pipeline | null }) {
       {pipeline && <Pill of={pipeline.state === 'ok' ? ['good', 'Healthy', 'check'] : STATES[pipeline.state]} />}
       <h1>{pipeline?.summary ?? 'Pipeline'}</h1>
       {deadLetters.value > 0 && (
-        <a class="link sm" href="/pipeline/dead-letters">{plural(deadLetters.value, 'refused record')}</a>
+        <a class="link sm" href="/pipeline/dead-letters">
+          {plural(deadLetters.value, 'refused record')}
+        </a>
       )}
       {hasRole('analyst') && (
-        <a class="btn s ghost" href="/monitors?new=weir_lag"><Icon name="bell" size="12" />Notify me of lag</a>
+        <a class="btn s ghost" href="/monitors?new=weir_lag">
+          <Icon name="bell" size="12" />
+          Notify me of lag
+        </a>
       )}
       {holdup && (
         <p>
           {holdup.why}
-          {holdup.seconds_left != null && <b class="b"> It will have caught up in about {durationText(Math.ceil(holdup.seconds_left))}.</b>}
+          {holdup.seconds_left != null && (
+            <b class="b"> It will have caught up in about {durationText(Math.ceil(holdup.seconds_left))}.</b>
+          )}
         </p>
       )}
     </div>

@@ -18,18 +18,29 @@ export function Instances({ pipeline }: { pipeline: api.Pipeline }) {
     </button>
   )
   return (
-    <Panel id="p-instances" title="Instances" what="and their partitions" span={6} controls={add} footer={lastChange(pipeline.changes)}
-      menu={[{ label: 'Monitor instances…', icon: 'bell', href: '/monitors?new=weir_instances' }]}>
+    <Panel
+      id="p-instances"
+      title="Instances"
+      what="and their partitions"
+      span={6}
+      controls={add}
+      footer={lastChange(pipeline.changes)}
+      menu={[{ label: 'Monitor instances…', icon: 'bell', href: '/monitors?new=weir_instances' }]}
+    >
       {isAdding && <AddInstance pipeline={pipeline} />}
       {pipeline.instances.length === 0 ? (
-        <State icon="server" title="No instance is running">Events wait in Kafka until you add one.</State>
+        <State icon="server" title="No instance is running">
+          Events wait in Kafka until you add one.
+        </State>
       ) : (
         <div class="scroll" tabIndex={0} role="region" aria-label="Partitions of each instance">
           <table class="tbl flush flow-instances">
             <thead>
               <tr>
                 <th>Instance</th>
-                {groups.map(g => <th key={g.id}>{g.name}</th>)}
+                {groups.map(g => (
+                  <th key={g.id}>{g.name}</th>
+                ))}
               </tr>
             </thead>
             <tbody>
@@ -42,7 +53,15 @@ export function Instances({ pipeline }: { pipeline: api.Pipeline }) {
                   {groups.map(g => {
                     const owned = ranges(instance.partitions[g.id] ?? [])
                     // With its text as the key, a cell that changes is drawn anew, and so lights up.
-                    return <td key={g.id}>{owned && <span key={owned} class="flow-owned">{owned}</span>}</td>
+                    return (
+                      <td key={g.id}>
+                        {owned && (
+                          <span key={owned} class="flow-owned">
+                            {owned}
+                          </span>
+                        )}
+                      </td>
+                    )
                   })}
                 </tr>
               ))}
@@ -67,7 +86,9 @@ function AddInstance({ pipeline: { add_command: command, embedded } }: { pipelin
   return (
     <div class="flow-add">
       <p>
-        {embedded ? 'Run this in another terminal on the same machine.' : 'Run this on any machine, with the same configuration as the other instances.'}{' '}
+        {embedded
+          ? 'Run this in another terminal on the same machine.'
+          : 'Run this on any machine, with the same configuration as the other instances.'}{' '}
         Partitions move to it within seconds.
       </p>
       <div class="row">

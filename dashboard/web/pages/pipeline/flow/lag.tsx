@@ -18,7 +18,13 @@ export function Lag() {
   const count = (last - first) / MINUTE + 1
   const values = Array.from({ length: count }, (_, i) => peaks.get(first + i * MINUTE) ?? null)
   return (
-    <Panel id="p-lag" title="Lag" what="the most records waiting in each minute" span={6} menu={[{ label: 'Monitor lag…', icon: 'bell', href: '/monitors?new=weir_lag' }]}>
+    <Panel
+      id="p-lag"
+      title="Lag"
+      what="the most records waiting in each minute"
+      span={6}
+      menu={[{ label: 'Monitor lag…', icon: 'bell', href: '/monitors?new=weir_lag' }]}
+    >
       <Asked of={lag} height={160}>
         <TimeBars
           line={{ first, last, count, step: MINUTE, closed: count - 1 }}

@@ -39,7 +39,13 @@ export function place(nodes: api.PipelineNode[], available: number) {
   const groups = [...of('join'), ...of('derive')]
   groups.forEach((n, row) => put(n, row === 0 ? join : join + indent + spare, row))
   const tables = join + indent + spare + width + gap
-  of('table').forEach(n => put(n, tables, groups.findIndex(g => g.name === n.name)))
+  of('table').forEach(n =>
+    put(
+      n,
+      tables,
+      groups.findIndex(g => g.name === n.name),
+    ),
+  )
   const server = tables + width + BUS
   of('serve').forEach(n => put(n, server, 0))
   of('sink').forEach((n, i) => put(n, server + indent + spare, i + 1))
@@ -57,7 +63,7 @@ export function route(from: api.PipelineNode, to: api.PipelineNode, boxes: Map<s
   const [a, b] = [boxes.get(from.id)!, boxes.get(to.id)!]
   const [startX, startY, endY] = [a.x + a.width, a.y + NODE_HEIGHT / 2, b.y + NODE_HEIGHT / 2]
   const before = { x: b.x - 10, y: endY, isBeside: false }
-  if (from.stage === 'join' && to.stage === 'derive' || from.stage === 'serve')
+  if ((from.stage === 'join' && to.stage === 'derive') || from.stage === 'serve')
     return { path: `M${a.x + TRUNK} ${a.y + NODE_HEIGHT}V${endY - 8}q0 8 8 8H${b.x}`, label: before }
   if (a.x === b.x && b.y - a.y === ROW) {
     const x = a.x + TRUNK

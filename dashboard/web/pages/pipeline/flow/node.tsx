@@ -12,23 +12,43 @@ import { STATES, brief } from './words.js'
 const SHOWN = 16
 const GRAVITY = Object.keys(STATES)
 
-const bytes = (n: number) => (n < 1e3 ? `${n} B` : n < 1e6 ? `${number(n / 1e3)} kB` : n < 1e9 ? `${number(n / 1e6, 1)} MB` : `${number(n / 1e9, 1)} GB`)
+const bytes = (n: number) =>
+  n < 1e3
+    ? `${n} B`
+    : n < 1e6
+      ? `${number(n / 1e3)} kB`
+      : n < 1e9
+        ? `${number(n / 1e6, 1)} MB`
+        : `${number(n / 1e9, 1)} GB`
 
 export function NodePanel({ node }: { node: api.PipelineNode }) {
   const asked = useLive('/v1/pipeline/nodes/' + encodeURIComponent(node.id), { interval: 1000 })
   const detail: api.PipelineNodeDetail | null = asked.data
   const title = node.kind === 'server' ? 'View server' : `${sentence(node.kind)} ${node.name}`
   const link = detail?.table ? (
-    <a class="link sm" href={'/pipeline/tables?' + query({ table: detail.table })}>Look up a key</a>
+    <a class="link sm" href={'/pipeline/tables?' + query({ table: detail.table })}>
+      Look up a key
+    </a>
   ) : node.kind === 'topic' ? (
-    <a class="link sm" href={'/pipeline/events?' + query({ topic: node.name })}>Newest events</a>
+    <a class="link sm" href={'/pipeline/events?' + query({ topic: node.name })}>
+      Newest events
+    </a>
   ) : (
-    node.id === 'sink:websockets' && <a class="link sm" href="/operations">Live clients</a>
+    node.id === 'sink:websockets' && (
+      <a class="link sm" href="/operations">
+        Live clients
+      </a>
+    )
   )
   return (
     <Panel id="p-node" title={title} what={node.partitions > 0 && node.does} span={12} controls={link}>
       <Asked of={asked} height={72}>
-        {detail && (detail.partitions.length ? <Partitions key={node.id} detail={detail} /> : <p class="muted">It {node.does}.</p>)}
+        {detail &&
+          (detail.partitions.length ? (
+            <Partitions key={node.id} detail={detail} />
+          ) : (
+            <p class="muted">It {node.does}.</p>
+          ))}
         {detail && detail.hot_keys.length > 0 && <HotKeys detail={detail} />}
       </Asked>
     </Panel>
@@ -65,17 +85,30 @@ function Partitions({ detail: { node, partitions, table } }: { detail: api.Pipel
               <tr key={p.partition}>
                 <td>
                   {node.kind === 'topic' ? (
-                    <a class="link" href={'/pipeline/events?' + query({ topic: node.name, partition: String(p.partition) })}>{p.partition}</a>
-                  ) : p.partition}
+                    <a
+                      class="link"
+                      href={'/pipeline/events?' + query({ topic: node.name, partition: String(p.partition) })}
+                    >
+                      {p.partition}
+                    </a>
+                  ) : (
+                    p.partition
+                  )}
                 </td>
                 <td>{p.owner || <span class="muted">none</span>}</td>
-                {hasStandbys && <td>{p.standbys.length > 2 ? `${p.standbys.length} instances` : p.standbys.join(', ')}</td>}
-                <td><PartitionState partition={p} /></td>
+                {hasStandbys && (
+                  <td>{p.standbys.length > 2 ? `${p.standbys.length} instances` : p.standbys.join(', ')}</td>
+                )}
+                <td>
+                  <PartitionState partition={p} />
+                </td>
                 <td class="r">{number(p.lag_records)}</td>
                 {table && <td class="r">{p.size ? number(p.size.rows) + (p.size.at_least ? '+' : '') : '…'}</td>}
                 {table && <td class="r">{p.size ? bytes(p.size.bytes) + (p.size.at_least ? '+' : '') : '…'}</td>}
                 {hasWatermarks && <td>{p.watermark && moment(Date.parse(p.watermark))}</td>}
-                <td class="muted sm"><Offsets inputs={p.inputs} /></td>
+                <td class="muted sm">
+                  <Offsets inputs={p.inputs} />
+                </td>
               </tr>
             ))}
           </tbody>
@@ -90,12 +123,18 @@ function Partitions({ detail: { node, partitions, table } }: { detail: api.Pipel
   )
 }
 
-function PartitionState({ partition: { state, lag_seconds: waited, seconds_left: left } }: { partition: api.PipelinePartition }) {
+function PartitionState({
+  partition: { state, lag_seconds: waited, seconds_left: left },
+}: {
+  partition: api.PipelinePartition
+}) {
   if (state === 'ok') return <span class="muted">Keeping up</span>
   return (
     <>
       <Pill of={STATES[state]} />{' '}
-      <span class="muted sm">{left != null ? `${durationText(Math.ceil(left))} left` : waited != null && `for ${age(waited)}`}</span>
+      <span class="muted sm">
+        {left != null ? `${durationText(Math.ceil(left))} left` : waited != null && `for ${age(waited)}`}
+      </span>
     </>
   )
 }
@@ -103,8 +142,19 @@ function PartitionState({ partition: { state, lag_seconds: waited, seconds_left:
 /** Shows where the group stands in each input, and the end of those that have more. Unused inputs are left out. */
 function Offsets({ inputs }: { inputs: api.PipelineInput[] }) {
   const position = (input: api.PipelineInput) =>
-    [input.topic, number(Math.max(input.committed_offset, 0)), ...(input.lag_records ? ['of', number(input.end_offset)] : [])].join('\u00a0')
-  return <>{inputs.filter(input => input.end_offset > 0).map(position).join(' · ')}</>
+    [
+      input.topic,
+      number(Math.max(input.committed_offset, 0)),
+      ...(input.lag_records ? ['of', number(input.end_offset)] : []),
+    ].join('\u00a0')
+  return (
+    <>
+      {inputs
+        .filter(input => input.end_offset > 0)
+        .map(position)
+        .join(' · ')}
+    </>
+  )
 }
 
 function HotKeys({ detail: { hot_keys: keys, table } }: { detail: api.PipelineNodeDetail }) {
@@ -116,8 +166,12 @@ function HotKeys({ detail: { hot_keys: keys, table } }: { detail: api.PipelineNo
           const key = k.order_id ?? k.entity
           return (
             <li key={key} title={`${brief(k.writes)} writes in partition ${k.partition}`}>
-              <a class="link ell" href={'/pipeline/tables?' + query({ table, key })}>{key}</a>
-              <span class="muted sm nw">{percentText(k.writes / k.of, 0)} of partition {k.partition}</span>
+              <a class="link ell" href={'/pipeline/tables?' + query({ table, key })}>
+                {key}
+              </a>
+              <span class="muted sm nw">
+                {percentText(k.writes / k.of, 0)} of partition {k.partition}
+              </span>
             </li>
           )
         })}
