@@ -187,7 +187,7 @@ func TestANodeShowsItsRowsAndHotKeys(t *testing.T) {
 		t.Errorf("an unknown node gives: %s", out)
 	}
 
-	if r := weir(t, invocation{args: []string{"forget", "customer", "c-hot", "--yes", "--brokers", up.kafka}}); r.code != 0 {
+	if r := weir(t, invocation{args: []string{"forget", "customer", "c-hot", "--brokers", up.kafka}}); r.code != 0 {
 		t.Fatal(r.out, r.err)
 	}
 	if out := show("pipeline", "partitions", "entities"); strings.Contains(out, "c-hot") {

@@ -11,7 +11,7 @@ import { STATES, brief } from './words.js'
 const ICONS: Record<string, string> = { topic: 'topic', group: 'group', table: 'db', server: 'server', sink: 'share' }
 
 export function Graph({ pipeline, chosen }: { pipeline: api.Pipeline; chosen?: string }) {
-  const [root, [available]] = useSize()
+  const [root, [available]] = useSize() as [{ current: HTMLDivElement | null }, number[]]
   const { nodes, edges, holdup } = pipeline
   const { boxes, width, height } = place(nodes, available - 4)
   const byID = new Map(nodes.map(n => [n.id, n]))

@@ -60,7 +60,7 @@ function Partitions({ detail: { node, partitions, table } }: { detail: api.Pipel
   const isLong = partitions.length > SHOWN
   const byGravity = (a: api.PipelinePartition, b: api.PipelinePartition) =>
     GRAVITY.indexOf(b.state) - GRAVITY.indexOf(a.state) || (a.state === 'ok' ? 0 : b.lag_records - a.lag_records)
-  const shown = isLong && !showsAll ? partitions.toSorted(byGravity).slice(0, SHOWN) : partitions
+  const shown = isLong && !showsAll ? [...partitions].sort(byGravity).slice(0, SHOWN) : partitions
   const hasStandbys = partitions.some(p => p.standbys.length > 0)
   const hasWatermarks = partitions.some(p => p.watermark)
   return (
