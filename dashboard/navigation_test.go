@@ -32,7 +32,7 @@ func TestNavigationOpensEveryPage(t *testing.T) {
 	tabs := readTabs(t)
 	s := openDesk().serve(t, "127.0.0.1:0")
 	p := startBrowser(t).open(s.url+"/", 360, 780)
-	p.until("the places", texts(".rail a"), "Home; Inbox; Orders; Analytics; Boards; Fraud; Settings")
+	p.until("the places", texts(".rail a"), "Home; Inbox; Orders; Analytics; Boards; Fraud; Pipeline; Settings")
 	for _, m := range tabs {
 		place, title := m[1], m[2]
 		p.click(`.rail a[title="` + place + `"]`)

@@ -93,7 +93,7 @@ export function look(at) {
         await (QUICK ? follow(page, path) : page.goto(shop.url + path))
         await drawn(page)
         await shows(page, 'the freshness chip', chip, OLD_DATA)
-        if (!/^(pipeline.*|operations|connect|kafka)$/.test(name))
+        if (!/^(pipeline.*|connect|kafka)$/.test(name))
           assert.doesNotMatch(await page.innerText('body'), /partition|records behind|\/\d+@\d/i)
         await RIGHT[name]?.(page, shop)
         assert.deepEqual(await accessible(page, name), [], 'axe')

@@ -47,9 +47,9 @@ export async function pages(shop) {
     { name: 'learn', path: '/learn' },
     { name: 'report', path: '/report' },
     { name: 'lists', path: '/lists' },
-    { name: 'metrics', path: '/metric-definitions' },
-    { name: 'metric', path: '/metric-definitions/revenue' },
-    { name: 'metric-new', path: '/metric-definitions/new' },
+    { name: 'metrics', path: '/pipeline/metrics' },
+    { name: 'metric', path: '/pipeline/metrics/revenue' },
+    { name: 'metric-new', path: '/pipeline/metrics/new' },
     { name: 'settings', path: '/settings' },
     { name: 'connect', path: '/connect' },
     { name: 'kafka', path: '/connect/kafka' },
@@ -58,8 +58,6 @@ export async function pages(shop) {
     { name: 'pipeline-events', path: '/pipeline/events' },
     { name: 'pipeline-tables', path: '/pipeline/tables' },
     { name: 'pipeline-letters', path: '/pipeline/dead-letters' },
-    { name: 'pipeline-metrics', path: '/pipeline/metrics' },
-    { name: 'operations', path: '/operations' },
     { name: 'people', path: '/people' },
   ]
 }

@@ -54,6 +54,10 @@ export function pipelineFlow(at) {
     await shows(page, 'the rows of all partitions', `[...document.querySelectorAll('.flow-partitions tbody tr')]
       .reduce((sum, row) => sum + Number(row.cells[4].textContent), 0)`, 4)
 
+    await page.locator('[data-node="sink:websockets"]').click()
+    await shows(page, 'the clients', text('.flow-clients'), /^Clients1 \d+ subscriptions/)
+    await page.goto(shop.url + '/pipeline')
+
     page.serverAway = true // while the view server copies the tables that move
     const second = shop.spawn(await offeredCommand(page))
     await shows(page, 'the instances', INSTANCES, 'weir-0|p0–1|p0–1|p0–1|p0–1\nweir-0-2|p2–3|p2–3|p2–3|p2–3')

@@ -52,7 +52,7 @@ export function places(at) {
       ['/customers', 'Analytics > Customers', '/reports/customers'],
       ['/entities', 'Orders > All orders', '/orders'],
       ['/entities/' + alert.entity.replace(':', '/'), 'Orders > All orders'],
-      ['/operations', 'Settings > System health'],
+      ['/operations', 'Pipeline > Flow', '/pipeline'],
       ['/operations?group=entities', 'Pipeline > Flow', '/pipeline?group=entities'],
       ['/operations?reason=json', 'Pipeline > Dead letters', '/pipeline/dead-letters?reason=json'],
       [`/fraud/${alert.id}?sort=risk`, 'Inbox > Inbox'],
@@ -63,7 +63,7 @@ export function places(at) {
     }
     await shows(page, 'the match that a notification links to', text('h1'), alert.title)
     for (const [key, path] of Object.entries({ o: '/overview', f: '/inbox', n: '/overview', r: '/rules',
-      p: '/operations', d: '/orders', i: '/inbox', t: '/' })) {
+      p: '/pipeline', d: '/orders', i: '/inbox', t: '/' })) {
       await page.evaluate(
         key => ['g', key].map(key => document.dispatchEvent(new KeyboardEvent('keydown', { key }))), key)
       await shows(page, 'g ' + key, 'location.pathname', path)

@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"weir/internal/dev/testkit/tier"
 	"weir/topology/event"
 	"weir/topology/table"
 )
@@ -339,4 +340,25 @@ func TestStoredPositionOverridesClientOffsets(t *testing.T) {
 	if !maps.Equal(begins["orders"], want) {
 		t.Errorf("start offsets = %v, want %v", begins["orders"], want)
 	}
+}
+
+// A transaction's records fill the first poll, so that its marker comes alone, after the group has committed.
+func TestAMarkerThatArrivesAloneLeavesNoLag(t *testing.T) {
+	c := newCounting(t, cluster(t), 1)
+	cl := newClient(t, c.brokers, kgo.TransactionalID("shop"))
+	if err := cl.BeginTransaction(); err != nil {
+		t.Fatal(err)
+	}
+	want := c.produce(t, cl, firstBatch, new(atomic.Int64))
+	if err := cl.EndTransaction(t.Context(), kgo.TryCommit); err != nil {
+		t.Fatal(err)
+	}
+
+	defer c.start(t, "a", t.TempDir(), ExactlyOnce)()
+	check(t, c.waitFor(t, firstBatch), want)
+	tier.Until(t, "the group has no lag", func() bool {
+		lags, err := kadm.NewClient(cl).Lag(t.Context(), c.first())
+		lag := lags[c.first()]
+		return err == nil && lag.Error() == nil && lag.Lag.Total() == 0
+	})
 }

@@ -38,7 +38,8 @@ function switchTheme() {
 const isSettings = () => currentTab()?.[1].place === 'Settings'
 const switchPause = () => setPaused(!paused.value && !isSettings())
 
-const PLACE_WORDS = { Home: 'today', Inbox: 'to do', Boards: 'overview dashboards funnel charts panels' }
+const PLACE_WORDS = { Home: 'today', Inbox: 'to do', Boards: 'overview dashboards funnel charts panels',
+  Pipeline: 'system health operations kafka topology lag partitions instances' }
 
 /** Returns the pages that the user may open, and the shell's actions, for the search dialog. */
 function commands(showKeys) {

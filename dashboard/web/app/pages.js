@@ -101,13 +101,15 @@ export const PAGES = {
   },
 
   '/pipeline': {
-    place: 'Pipeline', title: 'Flow', key: 'g', words: 'kafka topology graph groups lag partitions instances scale',
+    place: 'Pipeline', title: 'Pipeline', key: 'p',
     load: () => import('../pages/pipeline/pipeline.js').then(m => m.Pipeline),
   },
-  '/pipeline/events': { place: 'Pipeline', title: 'Events', words: 'tail messages records topics offsets payloads' },
-  '/pipeline/tables': { place: 'Pipeline', title: 'Look up a key', words: 'tables state rows leveldb owner' },
-  '/pipeline/dead-letters': { place: 'Pipeline', title: 'Dead letters', words: 'refused rejected records replay' },
-  '/pipeline/metrics': { place: 'Pipeline', title: 'Windowed metrics', words: 'new tumbling hopping subscribe' },
+  '/pipeline/events': { title: 'Newest events', under: '/pipeline', words: 'tail messages records topics offsets' },
+  '/pipeline/tables': { title: 'Look up a key', under: '/pipeline', words: 'tables state rows leveldb owner' },
+  '/pipeline/dead-letters': { title: 'Dead letters', under: '/pipeline', words: 'refused rejected records replay' },
+  '/pipeline/metrics': {
+    title: 'Windowed metrics', under: '/pipeline', key: 'm', words: 'metric definitions tumbling hopping subscribe',
+  },
 
   '/settings': {
     place: 'Settings', title: 'Shop', role: 'admin',
@@ -128,17 +130,9 @@ export const PAGES = {
     place: 'Settings', title: 'Team', words: 'people users access roles tokens sign-in audit log',
     load: () => import('../pages/people/people.js').then(m => m.People),
   },
-  '/operations': {
-    place: 'Settings', title: 'System health', key: 'p', words: 'operations watermarks live clients receivers',
-    load: () => import('./operations.js').then(m => m.Operations),
-  },
   '/query-api': {
     place: 'Settings', title: 'For developers', words: 'api query reference endpoints',
     load: () => import('../pages/api/api.js').then(m => m.Api),
-  },
-  '/metric-definitions': {
-    title: 'Metric definitions', under: '/query-api', key: 'm', words: 'metrics',
-    load: () => import('../pages/metrics/metrics.js').then(m => m.Metrics),
   },
 }
 
@@ -150,6 +144,7 @@ const MERGED = new Map([
 /** Returns the address that now serves one of an earlier version, if it has moved. Its parameters still apply. */
 export function movedTo({ path: [page, id, entity], params }) {
   if (MERGED.has('/' + page)) return MERGED.get('/' + page)
+  if (page === 'metric-definitions') return '/pipeline/metrics' + (id ? '/' + encodeURIComponent(id) : '')
   if (page === 'entities' ? entity : id) return
   const has = (...names) => names.some(name => params.has(name)), tab = params.get('tab')
   switch ('/' + page) {
@@ -160,6 +155,6 @@ export function movedTo({ path: [page, id, entity], params }) {
     case '/cases': return '/inbox?show=' + (tab === 'operations' ? 'stuck' : 'cases')
     case '/customers': return '/reports/customers'
     case '/entities': return '/orders'
-    case '/operations': return has('reason', 'letter') ? '/pipeline/dead-letters' : has('topology', 'group') && '/pipeline'
+    case '/operations': return has('reason', 'letter') ? '/pipeline/dead-letters' : '/pipeline'
   }
 }

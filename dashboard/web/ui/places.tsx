@@ -32,7 +32,7 @@ export function currentTab() {
     )
   }
   return pages()
-    .filter(([at]) => (under ? at === under : fits(at)))
+    .filter(([at, { place }]) => (under ? at === under : place && fits(at)))
     .at(-1)
 }
 
@@ -78,7 +78,17 @@ export function Rail({ places }: { places: Record<string, string> }) {
 
 export function Tabs() {
   const [current, { place = '' } = {}] = currentTab() ?? []
-  const tabs = tabsOf(place)
+  const tabs = tabsOf(place).map(([at, { title }]) => ({ at, title, href: addressOf(at) }))
+  return <TabRow label={place} tabs={tabs} current={current} />
+}
+
+interface TabRowProps {
+  label: string
+  tabs: { at: string; title: string; href: string }[]
+  current?: string
+}
+
+export function TabRow({ label, tabs, current }: TabRowProps) {
   const row = useRef<HTMLElement>(null)
   useLayoutEffect(() => {
     // On a phone, the row scrolls. Centering the current tab also shows that it has neighbors.
@@ -92,9 +102,9 @@ export function Tabs() {
   }, [current, tabs.length])
   if (tabs.length < 2) return null
   return (
-    <nav class="place-tabs scroll" aria-label={place} ref={row}>
-      {tabs.map(([at, { title }]) => (
-        <a key={at} href={addressOf(at)} aria-current={at === current ? 'page' : undefined} data-stay>
+    <nav class="place-tabs scroll" aria-label={label} ref={row}>
+      {tabs.map(({ at, title, href }) => (
+        <a key={at} href={href} aria-current={at === current ? 'page' : undefined} data-stay>
           {title}
         </a>
       ))}

@@ -5,11 +5,13 @@ import { query, useLive } from '../../../api.js'
 import { age, durationText, moment, number, percentText } from '../../../format.js'
 import { Fragment, h } from '../../../html.js'
 import { Asked, Panel, Pill } from '../../../parts.js'
-import { sentence } from '../../../say.js'
+import { plural, sentence } from '../../../say.js'
+import { Clients, Receivers, useStatus } from './sinks.js'
 import { STATES, brief } from './words.js'
 
 /** With more partitions than this, those in trouble come first, and the rest is behind a button. */
 const SHOWN = 16
+const SKEW_SECONDS = 60
 const GRAVITY = Object.keys(STATES)
 
 const bytes = (n: number) =>
@@ -29,14 +31,10 @@ export function NodePanel({ node }: { node: api.PipelineNode }) {
     <a class="link sm" href={'/pipeline/tables?' + query({ table: detail.table })}>
       Look up a key
     </a>
-  ) : node.kind === 'topic' ? (
-    <a class="link sm" href={'/pipeline/events?' + query({ topic: node.name })}>
-      Newest events
-    </a>
   ) : (
-    node.id === 'sink:websockets' && (
-      <a class="link sm" href="/operations">
-        Live clients
+    node.kind === 'topic' && (
+      <a class="link sm" href={'/pipeline/events?' + query({ topic: node.name })}>
+        Newest events
       </a>
     )
   )
@@ -50,9 +48,30 @@ export function NodePanel({ node }: { node: api.PipelineNode }) {
             <p class="muted">It {node.does}.</p>
           ))}
         {detail && detail.hot_keys.length > 0 && <HotKeys detail={detail} />}
+        {node.id === 'sink:websockets' && <Clients />}
+        {node.id === 'sink:alerts' && <Receivers />}
+        {node.kind === 'topic' && <SlowestSource />}
+        {node.id === 'group:aliases' && <Strays />}
       </Asked>
     </Panel>
   )
+}
+
+/** Names the source partition that holds the watermark back, if it is far behind the newest event. */
+function SlowestSource() {
+  const slowest = useStatus()?.sources.find(s => s.holds && s.behind_seconds >= SKEW_SECONDS)
+  if (!slowest) return null
+  return (
+    <p class="muted sm">
+      Partition {slowest.partition} of {slowest.topic} holds the watermark back, {age(slowest.behind_seconds)} behind
+      the newest event.
+    </p>
+  )
+}
+
+function Strays() {
+  const waiting = useStatus()?.awaiting_order
+  return waiting ? <p class="muted sm">{plural(waiting, 'event')} waiting for an order.</p> : null
 }
 
 function Partitions({ detail: { node, partitions, table } }: { detail: api.PipelineNodeDetail }) {
