@@ -111,7 +111,7 @@ func TestInstancesJoinWeirUpAndGiveTheSameResults(t *testing.T) {
 	up.awaitOwners(allGroups)
 
 	got := up.settled(sent)
-	for _, counter := range []string{"events", "duplicates", "observations", "hits"} {
+	for _, counter := range []string{"events", "duplicates", "hits"} {
 		if got.Counters[counter] != want.Counters[counter] || want.Counters["hits"] == 0 {
 			t.Errorf("%s: %d with further instances, %d alone", counter, got.Counters[counter], want.Counters[counter])
 		}

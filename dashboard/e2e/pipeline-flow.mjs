@@ -41,7 +41,7 @@ function enlarged(pipeline, detail) {
 
 export function pipelineFlow(at) {
   test('an engineer reads the pipeline, adds an instance, and sees it freeze', async t => {
-    const { browser } = at(), shop = await Shop.empty({ WEIR_SESSION_TIMEOUT: '10m', WEIR_HEARTBEAT: '1s' })
+    const { browser } = at(), shop = await Shop.empty({ WEIR_SESSION_TIMEOUT: '4m', WEIR_HEARTBEAT: '1s' })
     t.after(() => shop.close())
     const page = await fromHome(browser, shop)
     await shows(page, 'the headline', HEADLINE, 'Everything is keeping up')
