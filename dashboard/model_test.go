@@ -32,6 +32,8 @@ func TestPageCalculationsAndFormatting(t *testing.T) {
 			`"Good after 10 d 13 h (now 180 d), in the past 15 min."`},
 		{"a monitor's period gets the page's formats", `say.prose('4 in the 15m before 2024-01-05 13:10 CET.')`,
 			`"4 in the 15 min before Jan 5, 2024 13:10 CET."`},
+		{"a time with an offset isn't converted again", `say.prose('Calm at 2024-01-05 13:10 UTC+5.')`,
+			`"Calm at Jan 5, 2024 13:10 UTC+5."`},
 		{"a range keeps its name only while it shows that period",
 			`['1h', 'today', 'yesterday', '7d', 'week', 'month', 'last-month', 'year', 'last-year', 'all'].filter(name =>
 				m.isAsNamed(name, m.spanOf(name, Date.parse('2026-12-31T23:50Z'))[0], Date.parse('2027-01-01T00:10Z')))`,

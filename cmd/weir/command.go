@@ -91,7 +91,8 @@ func newApp(sys system, cmd *cobra.Command, in configs.Sourced) (*app, error) {
 	}
 	if a.Enrich.HasFiles() {
 		tables := enrich.New(a.Enrich, a.Logger)
-		if a.Enricher = tables; a.Enrich.RatesFile != "" {
+		a.Enricher = tables
+		if a.Enrich.RatesFile != "" {
 			a.Shop.Rate = tables.Rate
 		}
 		if path := cmd.CommandPath(); path == "weir rules backtest" || cmd.Name() == "try" {

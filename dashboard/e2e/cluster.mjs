@@ -6,6 +6,7 @@ import { promisify } from 'node:util'
 import { Shop, until } from './shop.mjs'
 
 const KAFKA = fileURLToPath(new URL('../../.ci/kafka', import.meta.url))
+const GROUPS_TOOL = 'org.apache.kafka.tools.consumer.group.ConsumerGroupCommand'
 const START_MS = 240_000
 
 export class Cluster extends Shop {
@@ -23,12 +24,12 @@ export class Cluster extends Shop {
     await until('weir is ready', async () => (await fetch(this.url + '/readyz')).ok, START_MS)
   }
 
-  /** Returns a group's committed offset, end offset and lag by topic/partition, as kafka-consumer-groups prints them. */
+  /** Returns the committed offset, end offset and lag by topic/partition, as kafka-consumer-groups prints them. */
   async describe(group) {
-    const { stdout } = await promisify(execFile)(KAFKA, ['tool', 'org.apache.kafka.tools.consumer.group.ConsumerGroupCommand',
-      '--bootstrap-server', this.kafka, '--describe', '--group', group])
+    const { stdout } = await promisify(execFile)(KAFKA,
+      ['tool', GROUPS_TOOL, '--bootstrap-server', this.kafka, '--describe', '--group', group])
     const rows = stdout.split('\n').map(line => line.split(/\s+/)).filter(([name]) => name === group)
-    return Object.fromEntries(rows.map(([, topic, partition, ...numbers]) => [`${topic}/${partition}`, numbers.slice(0, 3)]))
+    return Object.fromEntries(rows.map(([, topic, number, ...rest]) => [`${topic}/${number}`, rest.slice(0, 3)]))
   }
 
   async crash() {

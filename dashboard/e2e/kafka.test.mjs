@@ -4,7 +4,9 @@ import { execFileSync } from 'node:child_process'
 import test, { after, before, describe } from 'node:test'
 import { agrees, close, launch, shows, text } from './browser.mjs'
 import { Cluster } from './cluster.mjs'
-import { HEADLINE, INSTANCES, PARTITIONS, WHY, fromHome, offeredCommand, order, orders, rowsOf } from './pipeline-flow.mjs'
+import {
+  HEADLINE, INSTANCES, PARTITIONS, WHY, fromHome, offeredCommand, order, orders, rowsOf,
+} from './pipeline-flow.mjs'
 import { until } from './shop.mjs'
 
 const CALM = 'Everything is keeping up'
@@ -44,7 +46,8 @@ describe('on Kafka', () => {
 
   test('a refused record is repaired', async () => {
     const record = JSON.stringify({ ...order('o-2'), total: '19.995' })
-    execFileSync('kcat', ['-P', '-b', shop.kafka, '-t', 'orders', '-k', 'o-2', '-X', 'partitioner=murmur2'], { input: record })
+    execFileSync('kcat', ['-P', '-b', shop.kafka, '-t', 'orders', '-k', 'o-2', '-X', 'partitioner=murmur2'],
+      { input: record })
     const page = await openPart('Dead letters')
     await page.getByRole('button', { name: 'Correct', exact: true }).click()
     await page.getByLabel('Record').fill(record.replace('19.995', '19.99'))
@@ -85,7 +88,8 @@ describe('on Kafka', () => {
     assert.equal(partitions.length, 6)
     for (const { partition, owner, inputs: [input] } of partitions) {
       const [, , lag] = ofKafka['orders/' + partition]
-      assert.deepEqual([input.committed_offset, input.end_offset, input.lag_records].map(String), ofKafka['orders/' + partition])
+      assert.deepEqual([input.committed_offset, input.end_offset, input.lag_records].map(String),
+        ofKafka['orders/' + partition])
       assert.equal(lag !== '0', owner === 'b')
       assert.equal(shown.split('\n')[partition].split('|')[3], lag)
     }

@@ -1,11 +1,13 @@
 // Helpers for the programs that take the manual's pictures.
 import assert from 'node:assert/strict'
+import { spawn } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { up } from './demo.mjs'
 import { drawn } from './pages.mjs'
+import { until } from './shop.mjs'
 
 export const DOCS = fileURLToPath(new URL('../../docs', import.meta.url))
 export const GUIDE_SIZE = { width: 1280, height: 820 }
@@ -30,4 +32,17 @@ export async function photograph(page, name, selector) {
   assert.ok(picture.length <= MAX_BYTES, `${name} has ${picture.length} bytes; show less of the page`)
   writeFileSync(file, picture)
   console.log(`wrote ${file}: ${picture.length} bytes`)
+}
+
+/** Adds an instance to a scratch weir, and saves a picture of Pipeline. The instance ends with that weir. */
+export async function photographPipeline(page, { url, get, folder }) {
+  spawn(process.env.WEIR_BINARY, ['process', '--data', join(folder, 'data')], { stdio: 'ignore' })
+  await until('the partitions have moved', async () => {
+    const { state, instances } = await get('/v1/pipeline')
+    return state === 'ok' && instances.length === 2 && instances.every(i => Object.keys(i.partitions).length === 2)
+  })
+  await page.setViewportSize({ ...GUIDE_SIZE, height: 1020 })
+  await page.goto(url + '/pipeline')
+  await page.locator('.flow-partitions td:text-matches("MB$")').waitFor()
+  await photograph(page, 'pipeline')
 }

@@ -8,7 +8,7 @@ import { crc32 } from 'node:zlib'
 import { launch, open } from './browser.mjs'
 import { simulate } from './demo.mjs'
 import { drawn } from './pages.mjs'
-import { DOCS, GUIDE_SIZE, photograph, scratchWeir } from './photograph.mjs'
+import { DOCS, GUIDE_SIZE, photograph, photographPipeline, scratchWeir } from './photograph.mjs'
 import { until } from './shop.mjs'
 
 const SIZE = { width: 1440, height: 900 }
@@ -67,7 +67,7 @@ function animate(frames) {
   return Buffer.concat([...chunks, chunk('IEND')])
 }
 
-const file = join(DOCS, 'dashboard.png'), { url, get, stop } = await scratchWeir()
+const file = join(DOCS, 'dashboard.png'), { url, get, stop, folder } = await scratchWeir()
 // There is no verdict until all of the history is loaded.
 await until('the verdict', async () => (await get('/v1/incidents')).state === 'normal', WAIT_MS)
 await until('the first attack has left the banner', async () =>
@@ -92,6 +92,8 @@ for (const [name, path] of [['home', '/'], ['inbox', '/inbox']]) {
   await page.goto(url + path)
   await photograph(page, name)
 }
+
+await photographPipeline(page, { url, get, folder })
 
 const frames = await (await browser.newPage()).evaluate(changesIn, { shots, ...SIZE })
 await Promise.all([browser.close(), stop()])

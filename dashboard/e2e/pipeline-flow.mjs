@@ -54,6 +54,8 @@ export function pipelineFlow(at) {
     await shows(page, 'the rows of all partitions', `[...document.querySelectorAll('.flow-partitions tbody tr')]
       .reduce((sum, row) => sum + Number(row.cells[4].textContent), 0)`, 4)
 
+    await page.locator('[data-node="topic:orders"]').click()
+    await shows(page, 'a source’s watermarks', PARTITIONS, /\|\d+ \w+ \d\d:\d\d:\d\d\|orders\s\d/)
     await page.locator('[data-node="sink:websockets"]').click()
     await shows(page, 'the clients', text('.flow-clients'), /^Clients1 \d+ subscriptions/)
     await page.goto(shop.url + '/pipeline')
@@ -75,11 +77,13 @@ export function pipelineFlow(at) {
     second.kill('SIGCONT')
     await shows(page, 'the headline', HEADLINE, 'Everything is keeping up')
 
-    const [pipeline, detail] = enlarged(await shop.get('/v1/pipeline'), await shop.get('/v1/pipeline/nodes/group:orders'))
+    const [pipeline, detail] = enlarged(await shop.get('/v1/pipeline'),
+      await shop.get('/v1/pipeline/nodes/group:orders'))
     await mock(page, '**/v1/pipeline', route => route.fulfill({ json: pipeline }))
     await mock(page, '**/v1/pipeline/nodes/*', route => route.fulfill({ json: detail }))
     await page.reload()
-    await shows(page, 'the first of many partitions', PARTITIONS, /^200\|weir-15\|Behind 1 min 30 s left\|5,000(.*\n){15}.*$/)
+    await shows(page, 'the first of many partitions', PARTITIONS,
+      /^200\|weir-15\|Behind 1 min 30 s left\|5,000(.*\n){15}.*$/)
     await page.getByRole('button', { name: 'Show all 256 partitions' }).click()
     await shows(page, 'the last of many partitions', PARTITIONS, /\n255\|weir-19\|/)
     await shows(page, 'many instances', INSTANCES, /^weir-0\|p0–12\|(.*\n){19}weir-19\|p244–255\|/)

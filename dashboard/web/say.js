@@ -103,7 +103,7 @@ export function value(text) {
 
 const CURRENCIES = new Set(Intl.supportedValuesOf('currency'))
 const AMOUNT = /(?<![\w.,-])(-?\d+(?:\.\d+)?) ([A-Z]{3})\b/g
-const DATE = /(?<![\w/=-])(\d{4}-\d\d-\d\d)(?:[ T](\d\d:\d\d)(?: UTC|[:.\d]*Z))?(?![\w-])/g
+const DATE = /(?<![\w/=-])(\d{4}-\d\d-\d\d)(?:[ T](\d\d:\d\d)(?: UTC(?![+−])|[:.\d]*Z))?(?![\w-])/g
 const SPAN = /(?<=\b(?:after|past|now|in the) )\d+[dhms](?: ?\d+[hms])*\b/g
 
 /**

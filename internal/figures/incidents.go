@@ -12,7 +12,7 @@ import (
 )
 
 // NewIncidents returns the feature that says whether the shop sells normally and whether its monitors hold, and its
-// service. Further incidents come from problems, which may be nil. The imports tell a deliberate backlog from lag.
+// service. Further incidents come from problems, which may be nil. The backlog of an import doesn't count as lag.
 func NewIncidents(c *core.Server, problems func() ([]incidents.Problem, bool), imports Imports,
 ) (route.Feature, *incidents.Service) {
 	cfg, ranges := c.Config, c.Questions.Ranges

@@ -10,8 +10,8 @@ import (
 
 // A fill may be interrupted and repeated, but buckets keep no ids by which to recognize an event. So a fill sends each
 // entity's events newest first, and those of one millisecond together. Whatever part of it has arrived, a bucket then
-// has every event between its first and its last one, and a value at such a time is a repeat. This needs nothing stored,
-// and holds for fills that run at the same time too.
+// has every event between its first and its last one, and a value at such a time is a repeat. This needs nothing
+// stored, and holds for fills that run at the same time too.
 
 // stretch is the time from the first to the last entry of a series' bucket, or of several buckets that overlap.
 type stretch struct {

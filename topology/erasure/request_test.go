@@ -1,6 +1,8 @@
 package erasure
 
 import (
+	"bytes"
+	"compress/gzip"
 	"encoding/json"
 	"strings"
 	"testing"
@@ -90,6 +92,24 @@ func TestRecordsOfTheCustomerAreRecognized(t *testing.T) {
 	} {
 		if got := (&Request{Customer: c.customer}).Search().IsIn([]byte(c.record)); got != c.want {
 			t.Errorf("%s in %s: %v", c.customer, c.record, got)
+		}
+	}
+}
+
+func TestCompressedAndUTF16RecordsAreSearched(t *testing.T) {
+	const record = `{"customer_id":"207119551"}`
+	var packed bytes.Buffer
+	w := gzip.NewWriter(&packed)
+	if _, err := w.Write([]byte(strings.Repeat(" ", 100) + record)); err != nil || w.Close() != nil {
+		t.Fatal(err)
+	}
+	little := strings.Join(strings.Split(record, ""), "\x00") + "\x00"
+	for name, data := range map[string]string{"gzip": packed.String(), "UTF-16 with a mark": "\xff\xfe" + little,
+		"little-endian": little, "big-endian": "\x00" + little[:len(little)-1]} {
+		for customer, want := range map[string]bool{"207119551": true, "207119552": false} {
+			if got := (&Request{Customer: customer}).Search().IsIn([]byte(data)); got != want {
+				t.Errorf("%s in %s: %v", customer, name, got)
+			}
 		}
 	}
 }

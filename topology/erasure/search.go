@@ -1,8 +1,11 @@
 package erasure
 
 import (
+	"bufio"
 	"bytes"
+	"compress/gzip"
 	"encoding/json"
+	"io"
 	"net/url"
 	"regexp"
 	"strings"
@@ -10,6 +13,7 @@ import (
 
 	"weir/topology/rule"
 	"weir/topology/table"
+	"weir/topology/textfile"
 )
 
 // Search finds the customer in records written by people or other programs, whose format weir doesn't control.
@@ -33,11 +37,29 @@ func (r *Request) Search() *Search {
 // IsIn reports whether the data contains the customer's id as a whole word, or the id of a card, device or similar
 // entity that only this customer used. An id that isn't distinctive, such as a short number, counts only where it
 // clearly refers to a customer: in an entity key, a URL path or a customer field.
-func (s *Search) IsIn(data []byte) bool { return s.matchingForm(data, false) != nil }
+func (s *Search) IsIn(data []byte) bool { return s.matchingForm(asText(data), false) != nil }
 
 // MayBeIn is like IsIn, but also matches custom field values, email addresses, and ids that are rare words. Such a
 // match isn't enough to delete a record: another customer may live in the same town, for example.
-func (s *Search) MayBeIn(data []byte) bool { return s.matchingForm(data, true) != nil }
+func (s *Search) MayBeIn(data []byte) bool { return s.matchingForm(asText(data), true) != nil }
+
+// maxUnpacked is how much of a compressed record is searched.
+const maxUnpacked = 16 << 20
+
+// asText returns a record in UTF-8 if its producer has compressed it with gzip or encoded it in UTF-16. weir refuses
+// such records, but keeps them as dead letters.
+func asText(data []byte) []byte {
+	if bytes.HasPrefix(data, []byte("\x1f\x8b")) {
+		if packed, err := gzip.NewReader(bytes.NewReader(data)); err == nil {
+			data, _ = io.ReadAll(io.LimitReader(packed, maxUnpacked)) // what is left of a damaged one is searched
+		}
+	}
+	if bytes.HasPrefix(data, []byte("\xff\xfe")) || bytes.HasPrefix(data, []byte("\xfe\xff")) ||
+		bytes.HasPrefix(data, []byte("{\x00")) || bytes.HasPrefix(data, []byte("\x00{")) {
+		data, _ = io.ReadAll(textfile.Decode(bufio.NewReader(bytes.NewReader(data)))) // memory can't fail
+	}
+	return data
+}
 
 // HasAsWord reports whether text contains the id as a whole word, ignoring case, no matter how short or common the id
 // is.
@@ -69,7 +91,7 @@ func (s *Search) IsOfOrder(key, value []byte) bool {
 	if id, isEntity := strings.CutPrefix(string(key), table.OrderEntity("")); isEntity {
 		return s.HasOrder(id)
 	}
-	if named := orderField.FindSubmatch(value); named != nil {
+	if named := orderField.FindSubmatch(asText(value)); named != nil {
 		return s.HasOrder(string(named[1]))
 	}
 	return s.HasOrder(string(key)) && distinctive.Match(key) // a short number could be any kind of key

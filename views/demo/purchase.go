@@ -64,9 +64,12 @@ func (t *trade) numbered(by buyer, second, serial int64) person {
 func newCard(number int64) event.Card {
 	const scramble = 7919 // has no factor in common with 10,000
 	card, brand := event.Card{Brand: "visa", Last4: fmt.Sprintf("%04d", number%10_000*scramble%10_000)}, "visa-"
+	network := "4000"
 	if hash("brand", number)%5 < 2 {
-		card.Brand, brand = "mastercard", "mc-"
+		card.Brand, brand, network = "mastercard", "mc-", "5555"
 	}
+	const banks = 12
+	card.BIN = fmt.Sprintf("%s%02d", network, hash("bank", number)%banks)
 	card.Fingerprint = brand + strconv.FormatInt(number/10_000, 36) + "-" + card.Last4
 	return card
 }

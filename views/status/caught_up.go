@@ -19,7 +19,8 @@ func (s *Source) Follow(ctx context.Context) error {
 	for range retry.Ticks(ctx, caughtUpEvery) {
 		status, err := s.Status(ctx) // on error, the views keep reporting their last caught-up time
 		if err == nil {
-			if s.recordLag(&status, time.Now()); s.OnSample != nil {
+			s.recordLag(&status, time.Now())
+			if s.OnSample != nil {
 				s.OnSample(&status)
 			}
 		}

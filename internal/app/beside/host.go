@@ -33,7 +33,7 @@ const (
 	leaveWithin = 15 * time.Second
 )
 
-// Offer is what weir up tells an instance that wants to join.
+// Offer is weir up's answer to an instance that wants to join.
 type Offer struct {
 	Refusal   string // if set, the other fields are empty
 	Version   string
@@ -92,7 +92,7 @@ func (h *Host) HasPeers() bool {
 	return len(h.taken) > 0
 }
 
-// Serve admits instances until ctx ends. It then tells them to stop, and waits for that.
+// Serve admits instances until ctx ends. It then asks them to stop, and waits for that.
 func (h *Host) Serve(ctx context.Context, dashboard string, intake Intake) error {
 	h.offer.Dashboard, h.offer.Intake = dashboard, intake
 	var seated sync.WaitGroup
@@ -118,7 +118,7 @@ func (h *Host) seat(ctx context.Context, conn net.Conn) {
 	}
 
 	defer context.AfterFunc(ctx, func() {
-		_ = send(conn, Offer{Refusal: "weir up is stopping"}) // an instance that can't be told has ended
+		_ = send(conn, Offer{Refusal: "weir up is stopping"}) // if that fails, the instance has ended
 		_ = conn.SetReadDeadline(time.Now().Add(leaveWithin))
 	})()
 	_, _ = io.Copy(io.Discard, conn) // any error means that the instance is gone

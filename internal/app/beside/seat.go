@@ -123,7 +123,8 @@ func (s *Seat) accept(e *env.Env) error {
 	if e.Origin("instance").Place == configs.Flag && !strings.HasPrefix(s.Name, e.Instance+"-") {
 		s.Name = e.Instance
 	}
-	if flags["data_dir"] = s.Settings.Flags["data_dir"]; flags["data_dir"] == "" {
+	flags["data_dir"] = s.Settings.Flags["data_dir"]
+	if flags["data_dir"] == "" {
 		delete(flags, "data_dir")
 	}
 	flags["instance"], flags["kafka.brokers"], flags["process.listen"] = s.Name, s.Broker, e.Process.Listen

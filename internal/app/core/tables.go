@@ -72,7 +72,8 @@ func openTables(cfg *configs.Config, deps Deps, adm *kadm.Client, copies *engine
 				vc.Polled = table != cfg.Names().In(topology.TableOrders) // only its changes are of interest
 			}
 			if deps.lends(cfg, table) {
-				if vc.Lent = deps.Lent; deps.isAlone() {
+				vc.Lent = deps.Lent
+				if deps.isAlone() {
 					deps.Lent.Await(ctx, table, partitions)
 				}
 			}

@@ -51,7 +51,8 @@ func (n *Node) RunBesideUp(ctx context.Context, seat *beside.Seat) error {
 	running, stop := context.WithCancel(ctx)
 	defer stop()
 	go func() {
-		if seat.AwaitEnd(); running.Err() == nil {
+		seat.AwaitEnd()
+		if running.Err() == nil {
 			n.Logger.Info("weir up has stopped, so this instance stops too")
 			stop()
 		}

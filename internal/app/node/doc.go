@@ -4,6 +4,7 @@
 //
 //	node.go           Node, and the steps of weir process, serve and sink
 //	up.go             the steps of weir up, and its embedded broker
+//	beside.go         instances that join weir up
 //	clickhouse.go     the sink for ClickHouse, alone or within weir up
 //	demo.go           the demo shop of weir up
 //	n.parts.go          the parts that these commands share

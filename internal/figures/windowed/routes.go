@@ -151,7 +151,8 @@ func (s *routes) scan(request context.Context, p *preview) (orders int64, isPart
 			return
 		}
 		orders++
-		if failed = p.add(row); failed != nil {
+		failed = p.add(row)
+		if failed != nil {
 			cancel()
 		}
 	})

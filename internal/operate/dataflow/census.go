@@ -127,7 +127,8 @@ func (c *census) follow(ctx context.Context, table string, t *tally) {
 	for isWatched := true; isWatched; {
 		isRunning := retry.Pause(ctx, repeatAfter)
 		c.mu.Lock()
-		if isWatched = isRunning && time.Since(t.askedAt) < watchedFor; !isWatched {
+		isWatched = isRunning && time.Since(t.askedAt) < watchedFor
+		if !isWatched {
 			delete(c.tables, table)
 		}
 		c.mu.Unlock()
@@ -209,7 +210,8 @@ func (c *census) findHotKeys(ctx context.Context, table string, partitions int) 
 		if key, isRow := engine.ChangedRow(string(r.Key), r.Value); isRow && r.Timestamp.After(since) {
 			counts.add(r.Partition, key)
 		}
-		if bytes += len(r.Value); bytes > sampleBytes {
+		bytes += len(r.Value)
+		if bytes > sampleBytes {
 			return errEnough
 		}
 		return nil

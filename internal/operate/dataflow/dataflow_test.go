@@ -155,6 +155,11 @@ func TestTheHoldupIsNamedAndExplained(t *testing.T) {
 			"group:orders", "Partition 0 of orders is stuck, with 1,000 records waiting", "a still processes other"},
 		"a rebalance": {func(c *cluster) { c.set(entities, status.PartitionRebalancing, 0, 1) },
 			"group:entities", "Partitions of entities are moving between instances", "joined or left"},
+		"a takeover": {func(c *cluster) {
+			c.set(entities, status.PartitionStalled, 0, 1)
+			c.Measured.At, c.Changes = &noon, []status.GroupChange{{At: noon, Group: entities, Left: []string{"d"}}}
+			excuseTakeovers(&c.Status)
+		}, "group:entities", "Partitions of entities are moving between instances", "instance d has left"},
 		"no instance": {func(c *cluster) { c.Groups[0].Members = nil },
 			"group:orders", "No instance runs the group orders", "Start weir process"},
 		"an open transaction": {func(c *cluster) {

@@ -71,6 +71,7 @@ func (s *service) status(ctx context.Context) (*status.Status, error) {
 		return nil, route.TryAgain(huma.Error503ServiceUnavailable("cannot get the groups' status from Kafka; " +
 			"weir doctor says why"))
 	}
+	excuseTakeovers(&st)
 	st.Groups, st.Tables = excuseBacklog(st.Groups), nil
 	for _, t := range s.Tables.Tables() {
 		if t.Group.Runs != topology.WithAliases {
@@ -154,7 +155,8 @@ func (s *service) addCensus(ctx context.Context, d *PipelineNodeDetail, group st
 	d.Table = short(group)
 	sizes, hotKeys := s.census.of(ctx, table, partitions, group != topology.GroupMetrics)
 	for i, p := range d.Partitions {
-		if d.Partitions[i].Size = sizes[p.Partition]; partitions > 0 && int(p.Partition) >= partitions {
+		d.Partitions[i].Size = sizes[p.Partition]
+		if partitions > 0 && int(p.Partition) >= partitions {
 			d.Partitions[i].Size = new(PipelineSize) // a source has grown, and the rows are in other partitions
 		}
 	}

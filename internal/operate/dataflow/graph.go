@@ -68,7 +68,8 @@ func describeReading(out *PipelineNode, n node, st *status.Status) {
 	partitions, g := partitionsOf(n, st), groupOf(st, n.group)
 	out.Partitions, out.LagRecords = len(partitions), new(int64)
 	for _, p := range partitions {
-		if *out.LagRecords += p.LagRecords; n.Kind == kindGroup {
+		*out.LagRecords += p.LagRecords
+		if n.Kind == kindGroup {
 			out.State = worse(out.State, p.State)
 		}
 	}
@@ -92,7 +93,8 @@ func describeReading(out *PipelineNode, n node, st *status.Status) {
 func describeSink(out *PipelineNode, st *status.Status) {
 	switch {
 	case out.ID == factsID && st.Facts != nil:
-		if out.LagRecords = new(st.Facts.LagRecords); st.Facts.Loading || st.Facts.LagRecords >= backlogRecords {
+		out.LagRecords = new(st.Facts.LagRecords)
+		if st.Facts.Loading || st.Facts.LagRecords >= backlogRecords {
 			out.State = stateBehind
 		}
 	case out.ID == factsID && faultOf(st, faults.ClickHouse) != nil:

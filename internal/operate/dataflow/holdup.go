@@ -78,7 +78,7 @@ func explainGroup(h *PipelineHoldup, n node, state string, st *status.Status) st
 		h.Partitions, lag = append(h.Partitions, p.Partition), lag+p.LagRecords
 	}
 	if state == stateMoving {
-		h.Why = "An instance has joined or left. A new owner restores its rows from Kafka, and then continues."
+		h.Why = whoMoved(st, n.group) + " A new owner restores its rows from Kafka, and then continues."
 		return "Partitions of " + n.Name + " are moving between instances"
 	}
 
@@ -96,7 +96,19 @@ func explainGroup(h *PipelineHoldup, n node, state string, st *status.Status) st
 	return fmt.Sprintf("%s %s behind", subject, records(lag))
 }
 
-// whyStuck tells an instance that does nothing from a partition that does nothing.
+// whoMoved names the instance for which a group is rebalancing, once Kafka has listed its new members.
+func whoMoved(st *status.Status, group string) string {
+	switch change := recentChange(st, group); {
+	case change == nil:
+		return "An instance has joined or left."
+	case len(change.Left) > 0:
+		return "The instance " + change.Left[0] + " has left."
+	default:
+		return "The instance " + change.Joined[0] + " has joined."
+	}
+}
+
+// whyStuck says whether the whole instance has stopped, or only this partition.
 func whyStuck(affected []PipelinePartition, st *status.Status) string {
 	owner := affected[0].Owner
 	for _, g := range st.Groups {
@@ -111,7 +123,10 @@ func whyStuck(affected []PipelinePartition, st *status.Status) string {
 		"If it no longer answers Kafka, other instances take over after session_timeout.", owner)
 }
 
-// whyBehind tells a slow instance from uneven partitions, and both from too many records for all.
+// fewRecords is a lag that is too small to come from the load.
+const fewRecords = 100
+
+// whyBehind says whether one instance is slow, the partitions are uneven, or all have too many records.
 func whyBehind(affected, all []PipelinePartition, g *status.GroupStatus) string {
 	owner := affected[0].Owner
 	isOwned := func(p PipelinePartition) bool { return p.Owner == owner }
@@ -121,6 +136,8 @@ func whyBehind(affected, all []PipelinePartition, g *status.GroupStatus) string 
 	case isOneOwner && len(affected) > 1 && len(affected) == len(owned) && len(owned) < len(all):
 		return fmt.Sprintf("They all belong to the instance %s, and the other instances keep up. Check its CPU and disk.",
 			owner)
+	case affected[0].LagRecords < fewRecords:
+		return fmt.Sprintf("The instance %s is slow to read them. It may be overloaded or frozen.", owner)
 	case 2*len(affected) <= len(all):
 		worst := slices.MaxFunc(affected[0].Inputs, func(a, b PipelineInput) int {
 			return cmp.Compare(a.LagRecords, b.LagRecords)

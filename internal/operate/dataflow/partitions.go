@@ -36,8 +36,36 @@ func excuseBacklog(groups []status.GroupStatus) []status.GroupStatus {
 	return groups
 }
 
-// stateOf returns how one input of a group is doing. While a group rebalances, Kafka names no owners, and the group's
-// state tells that from a group that nobody runs.
+// takeoverWithin is how long a stall counts as part of a takeover. A new owner restores its table, and waits for the
+// transaction that a dead instance has left open.
+const takeoverWithin = 25 * time.Second
+
+// recentChange returns a group's newest change of members, if its takeover may still be going on.
+func recentChange(st *status.Status, group string) *status.GroupChange {
+	return first(st.Changes, func(c status.GroupChange) bool {
+		return c.Group == group && st.Measured.At != nil && st.Measured.At.Sub(c.At) < takeoverWithin
+	})
+}
+
+// excuseTakeovers marks the partitions that wait after an instance has left as rebalancing, so that their new owner
+// isn't blamed. It doesn't modify the groups that the status has shared.
+func excuseTakeovers(st *status.Status) {
+	st.Groups = slices.Clone(st.Groups)
+	for i, g := range st.Groups {
+		if change := recentChange(st, g.Name); change == nil || len(change.Left) == 0 {
+			continue
+		}
+		st.Groups[i].Partitions = slices.Clone(g.Partitions)
+		for k, p := range g.Partitions {
+			if p.State == status.PartitionStalled || p.State == status.PartitionCatchingUp && p.LagRecords < fewRecords {
+				st.Groups[i].Partitions[k].State = status.PartitionRebalancing
+			}
+		}
+	}
+}
+
+// stateOf returns how one input of a group is doing. While a group rebalances, Kafka names no owners, but
+// it still lists the members.
 func stateOf(g *status.GroupStatus, p *status.PartitionStatus) string {
 	switch {
 	case len(g.Members) == 0:
@@ -68,7 +96,8 @@ func groupPartitions(g *status.GroupStatus, topic string) []PipelinePartition {
 			p = &PipelinePartition{Partition: in.Partition, State: stateOK}
 			byNumber[in.Partition] = p
 		}
-		if p.Owner = cmp.Or(p.Owner, in.Instance); in.Instance != "" || in.LagRecords > 0 || len(g.Members) == 0 {
+		p.Owner = cmp.Or(p.Owner, in.Instance)
+		if in.Instance != "" || in.LagRecords > 0 || len(g.Members) == 0 {
 			p.State = worse(p.State, stateOf(g, &in)) // the group may once have read a topic that it no longer does
 		}
 		p.LagRecords += in.LagRecords
@@ -93,17 +122,12 @@ func groupPartitions(g *status.GroupStatus, topic string) []PipelinePartition {
 // partitionsOf returns a node's partitions, without their sizes. Those of a table have their writer's lag.
 func partitionsOf(n node, st *status.Status) []PipelinePartition {
 	all := groupPartitions(groupOf(st, n.group), n.topic)
-	if n.Kind != kindTopic && n.Stage != "join" {
-		return all
-	}
-	marks := map[int32][]status.SourceStatus{}
-	for _, s := range st.Sources {
-		if n.topic == "" || s.Topic == n.topic {
-			marks[s.Partition] = append(marks[s.Partition], s)
-		}
-	}
 	for i := range all {
-		all[i].Watermark = watermarkOf(marks[all[i].Partition])
+		if source := first(st.Sources, func(s status.SourceStatus) bool {
+			return s.Topic == n.topic && s.Partition == all[i].Partition
+		}); source != nil {
+			all[i].Watermark = &source.Watermark
+		}
 	}
 	return all
 }

@@ -20,7 +20,7 @@ const (
 	receiversID = "sink:alerts"
 )
 
-// reading is what one moment tells of an installation.
+// reading has the figures of an installation at one moment.
 type reading struct {
 	*status.Status
 	written map[string]int64 // by group: the rows that it has written; absent if this server doesn't see them
@@ -147,8 +147,9 @@ func (in installation) addStream(s *shape, writer topology.GroupNode, to, topic 
 	add := func(carries string, t total) { s.connect(groupID(from), groupID(to), carries, t) }
 	ofEntities := counted(topology.GroupEntities, entities.CounterFindings, entities.CounterWithdrawn)
 	source, isIntake := in.names.IntakeSource(writer.Name)
+	mayLackOrder := func(i configs.Input) bool { return i.Topic == source && i.ByReference }
 	switch {
-	case isIntake && slices.ContainsFunc(in.inputs, func(i configs.Input) bool { return i.Topic == source && i.ByReference }):
+	case isIntake && slices.ContainsFunc(in.inputs, mayLackOrder):
 		add("events", nil) // nothing counts which of its two ways they take
 	case isIntake && to == topology.GroupOrders:
 		add("events", consumed(from, source))

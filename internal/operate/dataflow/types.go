@@ -109,7 +109,7 @@ type PipelinePartition struct {
 	LagRecords int64           `json:"lag_records"`
 	LagSeconds *float64        `json:"lag_seconds,omitempty" doc:"how long its oldest unread record has waited"`
 	Left       *float64        `json:"seconds_left,omitempty" doc:"until it has caught up"`
-	Watermark  *time.Time      `json:"watermark,omitempty" doc:"only known for source topics and the orders group"`
+	Watermark  *time.Time      `json:"watermark,omitempty" doc:"only for source topics"`
 	Inputs     []PipelineInput `json:"inputs"`
 	Size       *PipelineSize   `json:"size,omitempty" doc:"absent until its rows have been counted"`
 }

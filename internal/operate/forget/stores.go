@@ -31,7 +31,7 @@ type store struct {
 
 var stores = []store{
 	{fate: purged, files: `topology/broker topology/engine views/assessments/store.go internal/figures/facts/store
-		views/queue/store.go internal/support/filecopy internal/app/beside`},
+		views/queue/store.go internal/support/filecopy`},
 	{fate: follows, memory: `topology/engine topology/lists.Table topology/lists.shard topology/rule.storedLists
 		topology/rule.Current topology/metric.Current processors/orders.sets
 		topology/erasure.Requests internal/figures/derived internal/fraud/rules.NoiseWatch internal/fraud/rules.Follower

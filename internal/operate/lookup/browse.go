@@ -80,7 +80,8 @@ func (q *question) shownKeys(t views.Table, keys []string, prefix string) (shown
 				continue
 			}
 		}
-		if key = q.shownKey(t, key, data); strings.HasPrefix(key, prefix) {
+		key = q.shownKey(t, key, data)
+		if strings.HasPrefix(key, prefix) {
 			shown = append(shown, key)
 		}
 	}

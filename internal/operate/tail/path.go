@@ -284,7 +284,7 @@ func (t *trace) findLetter(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	// A part starts with its name, which tells it from the record's other events.
+	// A part starts with its name, which differs between a record's events.
 	name, _, _ := bytes.Cut(t.part.value, []byte(","))
 
 	err = t.read(ctx, newest(spans, maxLetters, maxLetters), func(letter *kgo.Record) error {

@@ -163,13 +163,23 @@ func (r *record) match(i int, summary *TailEvent, words []string, by sight) (isM
 	if len(r.parts) == 1 { // a part lacks the fields that the mapping doesn't read
 		value = r.Value
 	}
+	envelope := r.keyAndHeaders()
 	hasAll := func(value []byte) bool {
-		value = bytes.ToLower(value)
+		value = bytes.ToLower(slices.Concat(value, envelope))
 		return !slices.ContainsFunc(words, func(word string) bool { return !bytes.Contains(value, []byte(word)) })
 	}
 	// Redacting is slow, so it comes last. Without it, a search could find out a card number digit by digit.
 	value = r.decoded(value)
 	return hasAll(value) && hasAll(r.source.parser.Redact(value)), true
+}
+
+// keyAndHeaders returns the text that a search finds beside the payload.
+func (r *record) keyAndHeaders() []byte {
+	text := append([]byte("\n"), r.Key...)
+	for _, h := range r.Headers {
+		text = append(append(text, '\n'), h.Value...)
+	}
+	return text
 }
 
 // searchable returns the text of a summary.

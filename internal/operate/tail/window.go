@@ -196,7 +196,8 @@ func (w *window) look(ctx context.Context, s *service) error {
 // after returns what is left of the spans from the given offsets on.
 func after(all []span, offsets map[place]int64) (spans []span) {
 	for _, sp := range all {
-		if sp.from = max(sp.from, offsets[sp.place]); sp.size() > 0 {
+		sp.from = max(sp.from, offsets[sp.place])
+		if sp.size() > 0 {
 			spans = append(spans, sp)
 		}
 	}

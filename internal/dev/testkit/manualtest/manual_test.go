@@ -211,7 +211,7 @@ func TestMetricsPageListsTheBuiltInMetrics(t *testing.T) {
 
 func TestArchitectureListsEveryFolderOfTheFirstTwoLevels(t *testing.T) {
 	listed, top := map[string]bool{}, ""
-	tree := CodeBlock.FindString(Pages(t, root)["docs/architecture.md"])
+	tree := CodeBlock.FindString(Sections(Pages(t, root))["architecture: Packages"])
 	for _, m := range regexp.MustCompile(`(?m)^( *)(\w+)/ +\S`).FindAllStringSubmatch(tree, -1) {
 		folder := top + "/" + m[2]
 		if m[1] == "" {

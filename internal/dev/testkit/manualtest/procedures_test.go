@@ -17,6 +17,7 @@ var procedures = map[string]string{
 	"contributing: Add a group":           "TestEveryGroupIsFullyDescribed TestEveryGroupIsWiredAsTheTableSays",
 	"contributing: Add a preset":          "TestTheGuidesExampleLoads TestSamplesGiveTheirFigures",
 	"boards: Boards":                      "TestDashboardInABrowser",
+	"metrics: Count declines by BIN":      "TestDashboardInABrowser",
 	"checkout: Connect a checkout":        "TestCheckoutExamplesRun",
 	"first-rule: Write one condition":     "TestDashboardInABrowser",
 	"first-rule: Make a rule from a case": "TestBrowserWritesANewRule",
@@ -61,7 +62,7 @@ var procedures = map[string]string{
 	"runbook: WeirFallsBehind":          "TestRunbookForInstances TestOutlookOfAPartition",
 	"runbook: WeirStandsStill":          "TestRunbookForInstances",
 	"runbook: WeirCommitsSlowly":        "TestSlowRecordsShrinkTheNextTransactionAtOnce",
-	"runbook: WeirWatermarkStands":      "TestBrowserShowsOperations",
+	"runbook: WeirWatermarkStands":      "TestDashboardInABrowser",
 	"runbook: WeirAnswersPartially":     "TestRemoteViewServerSaysWhatIsMissing",
 	"runbook: WeirMisplacedKeys":        "TestAnotherPartitionerIsReported TestForwardingIsAddedOnlyWhenSafe",
 	"runbook: WeirDeadLetters":          "TestDeadLettersAreShownReplayedAndCountedOnce",
@@ -89,7 +90,8 @@ var procedures = map[string]string{
 }
 
 // explanations lists the sections whose numbered lists describe what weir does, rather than steps to follow.
-var explanations = []string{"architecture: Erasing a customer", "reference/decide: Precedence", "settings: Settings"}
+var explanations = []string{"architecture: An event's journey", "architecture: Erasing a customer",
+	"reference/decide: Precedence", "settings: Settings"}
 
 func TestEveryProcedureHasATest(t *testing.T) {
 	sections, tests := Sections(Pages(t, root)), declaredTests(t)

@@ -52,7 +52,7 @@ export function Instances({ pipeline }: { pipeline: api.Pipeline }) {
                   </td>
                   {groups.map(g => {
                     const owned = ranges(instance.partitions[g.id] ?? [])
-                    // With its text as the key, a cell that changes is drawn anew, and so lights up.
+                    // With its text as the key, a cell that changes is created again, which starts its animation.
                     return (
                       <td key={g.id}>
                         {owned && (
