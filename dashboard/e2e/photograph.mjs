@@ -36,7 +36,7 @@ export async function photograph(page, name, selector) {
 
 /** Adds an instance to a scratch weir, and saves a picture of Pipeline. The instance ends with that weir. */
 export async function photographPipeline(page, { url, get, folder }) {
-  spawn(process.env.WEIR_BINARY, ['process', '--data', join(folder, 'data')], { stdio: 'ignore' })
+  spawn(process.env.WEIR_BINARY, ['process', '--data', join(folder, 'data')], { stdio: 'ignore', env: {} })
   await until('the partitions have moved', async () => {
     const { state, instances } = await get('/v1/pipeline')
     return state === 'ok' && instances.length === 2 && instances.every(i => Object.keys(i.partitions).length === 2)

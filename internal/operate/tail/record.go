@@ -163,23 +163,26 @@ func (r *record) match(i int, summary *TailEvent, words []string, by sight) (isM
 	if len(r.parts) == 1 { // a part lacks the fields that the mapping doesn't read
 		value = r.Value
 	}
-	envelope := r.keyAndHeaders()
-	hasAll := func(value []byte) bool {
-		value = bytes.ToLower(slices.Concat(value, envelope))
-		return !slices.ContainsFunc(words, func(word string) bool { return !bytes.Contains(value, []byte(word)) })
+	hasAll := func(texts ...[]byte) bool {
+		text := bytes.ToLower(bytes.Join(texts, []byte("\n")))
+		return !slices.ContainsFunc(words, func(word string) bool { return !bytes.Contains(text, []byte(word)) })
 	}
-	// Redacting is slow, so it comes last. Without it, a search could find out a card number digit by digit.
-	value = r.decoded(value)
-	return hasAll(value) && hasAll(r.source.parser.Redact(value)), true
-}
-
-// keyAndHeaders returns the text that a search finds beside the payload.
-func (r *record) keyAndHeaders() []byte {
-	text := append([]byte("\n"), r.Key...)
+	raw := [][]byte{r.decoded(value), r.Key}
 	for _, h := range r.Headers {
-		text = append(append(text, '\n'), h.Value...)
+		raw = append(raw, h.Value)
 	}
-	return text
+	if !hasAll(raw...) {
+		return false, true
+	}
+
+	// Redacting is slow, so it comes last. Without it, a search could find out a card number digit by digit.
+	parser := r.source.parser
+	value = parser.Redact(raw[0])
+	redacted := [][]byte{value, []byte(parser.RedactKey(string(r.Key), value))}
+	for _, h := range r.Headers {
+		redacted = append(redacted, parser.RedactHeader(h.Key, h.Value))
+	}
+	return hasAll(redacted...), true
 }
 
 // searchable returns the text of a summary.

@@ -4,7 +4,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"weir/topology/erasure"
+	"weir/topology/event"
 	"weir/topology/table"
 )
 
@@ -78,5 +81,24 @@ func TestRecordsThatMayNameAnErasedCustomerAreCovered(t *testing.T) {
 func TestAPayloadIsText(t *testing.T) {
 	if got, want := asText([]byte("é\x1b[2J\xff\n"), 100), "é\\x1b[2J\\xff\n"; got != want {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestAFilterFindsKeysAndHeadersButNoCardNumbers(t *testing.T) {
+	r, err := (&source{parser: event.Canonical(), anyKey: true}).parse(t.Context(), &kgo.Record{Key: []byte("cart-77"),
+		Value:   []byte(`{"id":"e","type":"order.created","time":1772539200,"order_id":"o","currency":"EUR","total":"1"}`),
+		Headers: []kgo.RecordHeader{{Key: "trace", Value: []byte("ABC123")}, {Key: "card", Value: []byte("4242424242424242")}},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for word, want := range map[string]bool{"cart-77": true, "abc123": true, "4242424242424242": false} {
+		summary := r.summary(0)
+		if got, _ := r.match(0, &summary, []string{word}, validPayloads); got != want {
+			t.Errorf("%s matches: %t", word, got)
+		}
+		if got, _ := r.match(0, &summary, []string{word}, summaries); got {
+			t.Errorf("a viewer finds %s", word)
+		}
 	}
 }
