@@ -128,8 +128,8 @@ func Start(cfg Config) (_ *Broker, err error) {
 		kfake.DefaultNumPartitions(cfg.Partitions),
 		kfake.WithLogger(b.log),
 		kfake.GroupMinSessionTimeout(time.Second),
-		kfake.GroupMaxSessionTimeout(30*time.Minute), // as in Kafka
-		kfake.ClusterID(newClusterID()), // a folder's own id wins
+		kfake.GroupMaxSessionTimeout(30 * time.Minute), // as in Kafka
+		kfake.ClusterID(newClusterID()),                // a folder's own id wins
 		kfake.BrokerConfigs(map[string]string{
 			EmbeddedConfig:        "true",
 			"log.retention.ms":    strconv.FormatInt(cfg.Retention.Milliseconds(), 10),
