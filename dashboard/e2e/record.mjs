@@ -109,4 +109,6 @@ canned.rest['/v1/models/fraud'] = await labelled.get('/v1/models/fraud')
 await labelled.close()
 const file = new URL('../storybook/canned.json', import.meta.url)
 const lines = o => '{\n' + Object.entries(o).sort().map(([k, v]) => JSON.stringify(k) + ':' + JSON.stringify(v)).join(',\n') + '\n}'
-writeFileSync(file, `{"pages":${JSON.stringify(canned.pages)},\n"rest":${lines(canned.rest)}}\n`)
+// The broker's port differs in every recording, and the stories must not name this machine.
+const rest = lines(canned.rest).replace(/ --brokers 127\.0\.0\.1:\d+/g, '')
+writeFileSync(file, `{"pages":${JSON.stringify(canned.pages)},\n"rest":${rest}}\n`)
