@@ -205,33 +205,46 @@ func ObservationKey(b []byte) (atMs int64, idHash uint64) {
 
 // Parse reads the first observation of b into o, whose slices are used again, and returns what follows it.
 func (o *Observation) Parse(b []byte) (rest []byte, err error) {
+	rest, _, err = o.parse(b, false)
+	return rest, err
+}
+
+// ParseWithoutTexts is like Parse, but leaves the texts of o empty, so that scanning many observations allocates
+// nothing. It returns the order's id as a part of b.
+func (o *Observation) ParseWithoutTexts(b []byte) (orderID []byte, err error) {
+	_, orderID, err = o.parse(b, true)
+	return orderID, err
+}
+
+func (o *Observation) parse(b []byte, skipsTexts bool) (rest, orderID []byte, err error) {
 	n, err := ObservationSize(b)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	rest, b = b[n:], b[:n]
 	o.AtMs, o.IDHash = ObservationKey(b)
 	o.Type, o.Flags = b[20], b[21]
 	o.Currency = ""
-	if b[22] != 0 {
+	if b[22] != 0 && !skipsTexts {
 		o.Currency = string(b[22:25])
 	}
 	values, gates := int(b[25]), int(b[26])
-	r := reader{b: b[observationHeader:]}
+	r := reader{b: b[observationHeader:], skipsTexts: skipsTexts}
 	o.Values = o.Values[:0]
 	for range values {
 		o.Values = append(o.Values, SeriesValue{Series: r.u32(), Bits: r.u64()})
 	}
 	ofOrder := o.parseGates(&r, gates)
 	o.RiskMinor, o.Partition, o.Offset = r.varint(), int32(r.uvarint()), int64(r.uvarint())
-	o.ID, o.OrderID, o.Topic = r.text(), r.text(), r.text()
+	o.ID, orderID = r.text(), r.bytes()
+	o.OrderID, o.Topic = r.asText(orderID), r.text()
 	if r.short || len(r.b) != 0 {
-		return nil, fmt.Errorf("observation does not match its declared length of %d bytes", n)
+		return nil, nil, fmt.Errorf("observation does not match its declared length of %d bytes", n)
 	}
 	for _, i := range ofOrder {
 		o.Gates[i].About = OrderEntity(o.OrderID)
 	}
-	return rest, nil
+	return rest, orderID, nil
 }
 
 // parseGates returns which of them are about the observation's order.
@@ -244,7 +257,9 @@ func (o *Observation) parseGates(r *reader, n int) (ofOrder []int) {
 		switch about {
 		case AboutSelf:
 		case AboutOrder:
-			ofOrder = append(ofOrder, i)
+			if !r.skipsTexts {
+				ofOrder = append(ofOrder, i)
+			}
 		case AboutText:
 			g.About = r.text()
 		default:
@@ -269,8 +284,9 @@ func (o *Observation) parseGates(r *reader, n int) (ofOrder []int) {
 
 // reader takes an encoding apart; after its end it gives zeros and says so.
 type reader struct {
-	b     []byte
-	short bool
+	b          []byte
+	short      bool
+	skipsTexts bool // all texts are read as ""
 }
 
 func (r *reader) take(n int) []byte {
@@ -307,13 +323,23 @@ func (r *reader) varint() int64 {
 	return v
 }
 
-func (r *reader) text() string {
+func (r *reader) text() string { return r.asText(r.bytes()) }
+
+func (r *reader) asText(b []byte) string {
+	if r.skipsTexts {
+		return ""
+	}
+	return string(b)
+}
+
+// bytes reads a text without copying it.
+func (r *reader) bytes() []byte {
 	n := r.uvarint()
 	if n > uint64(len(r.b)) {
 		r.short, r.b = true, nil
 	}
 	if n == 0 || r.short {
-		return ""
+		return nil
 	}
-	return string(r.take(int(n)))
+	return r.take(int(n))
 }

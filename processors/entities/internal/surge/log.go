@@ -98,15 +98,14 @@ type eventID struct {
 	hash uint64
 }
 
-// read returns the events of some open minutes, sorted by time. Observations in the tail from the given offset on are
-// those of the current step.
-func (s *Shop) read(minutes map[int32]bool, freshFrom int) []*logged {
+// eachLogged calls fn for the observations of some open minutes, in their order of arrival. Those in the tail from the
+// given offset on are fresh, which means that the current step has brought them.
+func (s *Shop) eachLogged(minutes map[int32]bool, freshFrom int, fn func(encoded []byte, isFresh bool)) {
 	sorted := slices.Sorted(maps.Keys(minutes))
-	events := map[eventID]*logged{}
 	collect := func(b []byte, freshFrom int) {
 		eachEncoded(b, func(offset int, encoded []byte, minute int32) {
 			if minutes[minute] {
-				s.revise(events, encoded, offset >= freshFrom)
+				fn(encoded, offset >= freshFrom)
 			}
 		})
 	}
@@ -117,6 +116,12 @@ func (s *Shop) read(minutes map[int32]bool, freshFrom int) []*logged {
 		}
 	}
 	collect(s.tail, freshFrom)
+}
+
+// read returns the events of some open minutes, sorted by time. See eachLogged for freshFrom.
+func (s *Shop) read(minutes map[int32]bool, freshFrom int) []*logged {
+	events := map[eventID]*logged{}
+	s.eachLogged(minutes, freshFrom, func(encoded []byte, isFresh bool) { s.revise(events, encoded, isFresh) })
 
 	var list []*logged
 	for _, id := range slices.SortedFunc(maps.Keys(events), func(a, b eventID) int {
@@ -150,7 +155,9 @@ func (s *Shop) revise(events map[eventID]*logged, encoded []byte, isFresh bool) 
 	}
 }
 
-// summarize builds the summaries of some open minutes from the log.
+// summarize builds the summaries of some open minutes from the log, with the observations that revise would choose.
+// Any payment that arrives before its order causes this, and a minute of an attack has thousands of events, so it
+// decodes none of their texts.
 func (s *Shop) summarize(minutes map[int32]bool) {
 	if len(minutes) == 0 {
 		return
@@ -158,11 +165,27 @@ func (s *Shop) summarize(minutes map[int32]bool) {
 	for minute := range minutes {
 		*s.minuteAt(minute) = summary{}
 	}
-	for _, e := range s.read(minutes, math.MaxInt) {
-		if e.now != nil {
-			p, _ := paymentOf(e.now)
-			s.minuteAt(minuteOf(e.now.AtMs)).add(e.now, &p)
+
+	entries := map[eventID]entry{}
+	var o table.Observation
+	s.eachLogged(minutes, math.MaxInt, func(encoded []byte, _ bool) {
+		orderID, err := o.ParseWithoutTexts(encoded)
+		if err != nil {
+			s.fail(corrupt(err))
+			return
 		}
+		id := eventID{o.AtMs, o.IDHash}
+		if _, isKnown := entries[id]; isKnown && o.Flags&table.FlagBackfill != 0 {
+			return
+		}
+		if p, isPayment := paymentOf(&o); isPayment {
+			entries[id] = entryOf(&o, &p, orderHashOfBytes(orderID))
+		} else {
+			delete(entries, id)
+		}
+	})
+	for _, e := range entries { // in any order, because adding to a sample is commutative
+		s.minuteAt(minuteOf(e.atMs)).addEntry(e)
 	}
 }
 

@@ -27,6 +27,8 @@ type buyer struct {
 
 func orderHash(id string) uint32 { return uint32(xxhash.Sum64String(id)) }
 
+func orderHashOfBytes(id []byte) uint32 { return uint32(xxhash.Sum64(id)) }
+
 func compareBuyers(a, b buyer) int {
 	if a.hash != b.hash {
 		return cmp.Compare(a.hash, b.hash)
@@ -108,8 +110,25 @@ const (
 // summary has a sample of each series for a period.
 type summary [tried + 1]sample
 
+// entry is all that a summary needs of a payment.
+type entry struct {
+	payment rule.ShopPayment
+	atMs    int64
+	order   uint32 // see orderHash
+	isTried bool
+}
+
+func entryOf(o *table.Observation, p *rule.ShopPayment, order uint32) entry {
+	return entry{*p, o.AtMs, order, len(o.Gates) > 0}
+}
+
 func (s *summary) add(o *table.Observation, p *rule.ShopPayment) {
-	b := buyer{p.Buyer, orderHash(o.OrderID), minuteOf(o.AtMs), uint16(o.AtMs % millisPerMinute), p.Traits}
+	s.addEntry(entryOf(o, p, orderHash(o.OrderID)))
+}
+
+func (s *summary) addEntry(e entry) {
+	p := &e.payment
+	b := buyer{p.Buyer, e.order, minuteOf(e.atMs), uint16(e.atMs % millisPerMinute), p.Traits}
 	switch {
 	case p.IsDeclined && p.IsRegular:
 		s[regularsDeclined].add(b)
@@ -120,7 +139,7 @@ func (s *summary) add(o *table.Observation, p *rule.ShopPayment) {
 	case p.IsPaid:
 		s[paid].add(b)
 	}
-	if len(o.Gates) > 0 {
+	if e.isTried {
 		s[tried].add(b)
 	}
 }

@@ -116,6 +116,25 @@ func TestUndoneDeclinesWithdrawTheirSurge(t *testing.T) {
 	}
 }
 
+// A payment that arrives before its order is sent again, and its whole minute is then summarized from the log.
+func TestSummarizingABusyMinuteAgainIsExactAndCheap(t *testing.T) {
+	const attempts = 2000
+	w := newTrade(t, 1)
+	w.attack(attempts, 10*time.Millisecond, 0.1, sticker)
+	d := newDetector(t)
+	d.step(0, w.observations...)
+	minute := minuteOf(int64(timeOf(w.observations[0])))
+	want := *d.minuteAt(minute)
+
+	objects := testing.AllocsPerRun(1, func() { d.summarize(map[int32]bool{minute: true}) })
+	if len(want[declined].buyers) != storedBuyers || !reflect.DeepEqual(*d.minuteAt(minute), want) {
+		t.Error("the minute's sample isn't full, or differs from the one that was built as the events arrived")
+	}
+	if objects > attempts {
+		t.Errorf("summarizing %d attempts allocates %.0f objects, want at most one for each", attempts, objects)
+	}
+}
+
 func TestImportedHistoryIsTheBaseline(t *testing.T) {
 	// In this shop, strangers who buy the sticker have always failed, and there are many of them.
 	w := newTrade(t, 1)
