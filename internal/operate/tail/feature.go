@@ -67,7 +67,7 @@ func (s *service) routes(r route.Router) {
 type listInput struct {
 	Q         string `query:"q" maxLength:"200" doc:"words that an event must all have, such as an id or a type"`
 	Topic     string `query:"topic" maxLength:"249" doc:"one source topic; by default, all"`
-	Partition string `query:"partition" pattern:"^[0-9]{1,6}$" doc:"one partition's number; by default, all"`
+	Partition string `query:"partition" pattern:"^[0-9]{0,6}$" doc:"one partition's number; by default, all"`
 	Limit     int    `query:"limit" minimum:"1" maximum:"200" default:"50"`
 }
 
