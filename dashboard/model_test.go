@@ -9,7 +9,7 @@ func TestPageCalculationsAndFormatting(t *testing.T) {
 	p := startBrowser(t).open(s.url+"/nowhere", 300, 300) // a page with the import map
 	p.until("the page to load", `document.readyState`, "complete")
 	p.eval(`(async () => {
-		const [m, say, f, flow, csv, goal, boards, order] = await Promise.all(['model', 'say', 'format', 'flow',
+		const [m, say, f, csv, goal, boards, order] = await Promise.all(['model', 'say', 'format',
 			'csv', 'ui/metric/goal', 'ui/metric/boards', 'pages/order/lateness'].map(name => import('/' + name + '.js')))
 		const { predicate } = await import('/predicate.js')
 		const span = (name, now) => m.spanOf(name, Date.parse(now)).map(m.minuteOf)
@@ -21,7 +21,7 @@ func TestPageCalculationsAndFormatting(t *testing.T) {
 		const at = minutes => new Date(minutes * 60e3).toISOString()
 		const late = (...events) => order.lateness(events.map(([time, arrived], i) =>
 			({ type: i ? 'payment.captured' : 'order.created', time: at(time), arrived_at: at(arrived) })))
-		Object.assign(window, { m, say, predicate, f, flow, csv, goal, span, merged, inZone, late })
+		Object.assign(window, { m, say, predicate, f, csv, goal, span, merged, inZone, late })
 	})()`)
 	p.until("the modules to load", `String(!!window.m)`, "true")
 	for _, c := range []struct{ name, expression, want string }{
