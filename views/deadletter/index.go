@@ -14,7 +14,7 @@ type Filter struct {
 	Reasons  []string
 	Topics   []string // source topics
 	From, To time.Time
-	Replayed string // "exclude" = those that are waiting, "only", "" = all
+	Replayed string // "only" selects replayed letters, "exclude" selects waiting ones, and "" selects all
 	Handled  bool   // only those that were replayed, corrected or dismissed
 }
 

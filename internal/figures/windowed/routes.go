@@ -24,7 +24,7 @@ import (
 )
 
 const (
-	// scanWithin limits how long a preview reads orders. After that, it answers with those that it has read.
+	// scanWithin is the time limit for reading orders. A preview that reaches it is based on the orders read so far.
 	scanWithin = 10 * time.Second
 	// previewsAtOnce limits the previews of all clients, because each keeps a core busy.
 	previewsAtOnce = 2

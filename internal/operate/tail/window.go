@@ -87,13 +87,13 @@ type window struct {
 	progress
 }
 
-// progress is what a window has read so far.
+// progress records how far a window has read, so that each look at the topics fetches only new records.
 type progress struct {
-	tail    Tail // of the last look
-	looks   int
-	ends    map[place]int64        // at the last look
-	next    map[place]int64        // everything before these offsets was read, or given up; samples don't move them
-	fetched map[EventPosition]bool // the positions that an order's row has named
+	tail    Tail                   // the result of the last look
+	looks   int                    // how many there have been
+	ends    map[place]int64        // the partitions' end offsets at the last look
+	next    map[place]int64        // where the next full read starts; reading a sample doesn't advance it
+	fetched map[EventPosition]bool // records that were fetched directly, because an order's row points to them
 	matches []match
 }
 

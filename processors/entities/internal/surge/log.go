@@ -132,7 +132,13 @@ func (s *Shop) read(minutes map[int32]bool, freshFrom int) []*logged {
 	return list
 }
 
-// revise applies the next observation of an event. The last one counts, except that a backfill replaces nothing.
+// takesEffect reports whether the next observation of an event counts. The last one does, except that a backfill never
+// replaces an event that is already known.
+func takesEffect(o *table.Observation, isKnown bool) bool {
+	return !isKnown || o.Flags&table.FlagBackfill == 0
+}
+
+// revise applies the next observation of an event.
 func (s *Shop) revise(events map[eventID]*logged, encoded []byte, isFresh bool) {
 	o := new(table.Observation)
 	if _, err := o.Parse(encoded); err != nil {
@@ -142,7 +148,7 @@ func (s *Shop) revise(events map[eventID]*logged, encoded []byte, isFresh bool) 
 	id := eventID{o.AtMs, o.IDHash}
 	e := cmp.Or(events[id], new(logged))
 	events[id] = e
-	if e.now != nil && o.Flags&table.FlagBackfill != 0 {
+	if !takesEffect(o, e.now != nil) {
 		return
 	}
 
@@ -155,9 +161,8 @@ func (s *Shop) revise(events map[eventID]*logged, encoded []byte, isFresh bool) 
 	}
 }
 
-// summarize builds the summaries of some open minutes from the log, with the observations that revise would choose.
-// Any payment that arrives before its order causes this, and a minute of an attack has thousands of events, so it
-// decodes none of their texts.
+// summarize builds the summaries of some open minutes from the log. Any payment that arrives before its order causes
+// this, and a minute of an attack has thousands of events, so it runs once per step and decodes none of their texts.
 func (s *Shop) summarize(minutes map[int32]bool) {
 	if len(minutes) == 0 {
 		return
@@ -175,7 +180,7 @@ func (s *Shop) summarize(minutes map[int32]bool) {
 			return
 		}
 		id := eventID{o.AtMs, o.IDHash}
-		if _, isKnown := entries[id]; isKnown && o.Flags&table.FlagBackfill != 0 {
+		if _, isKnown := entries[id]; !takesEffect(&o, isKnown) {
 			return
 		}
 		if p, isPayment := paymentOf(&o); isPayment {
