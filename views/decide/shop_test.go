@@ -18,9 +18,10 @@ import (
 
 // answered is a request about one event of a generated shop.
 type answered struct {
-	event  *event.Event
-	rules  []string // that matched the event itself
-	action assessment.Action
+	event   *event.Event
+	rules   []string // that matched the event itself
+	action  assessment.Action
+	reasons []assessment.Reason
 }
 
 // askShop plays a generated month, and asks right before each order and each payment attempt. With otherIDs, the
@@ -40,13 +41,30 @@ func askShop(w *world, s *shop.Shop, otherIDs bool) (answers []answered) {
 				}
 			}
 			slices.Sort(a.rules)
-			a.action = result.Action
+			a.action, a.reasons = result.Action, result.Reasons
 			answers = append(answers, a)
 		}
 		w.send(string(r.Value))
 	}
 	w.wait(time.Hour)
 	return answers
+}
+
+// stoppedByRule counts, for each rule, those of the given orders that it kept from being approved.
+func stoppedByRule(answers []answered, orders map[string]assessment.Action) map[string]int {
+	counts, counted := map[string]int{}, map[[2]string]bool{}
+	for _, a := range answers {
+		if _, isGiven := orders[a.event.OrderID]; !isGiven {
+			continue
+		}
+		for _, reason := range a.reasons {
+			if match := [2]string{a.event.OrderID, reason.Rule}; a.action != assessment.Approve && !counted[match] {
+				counted[match] = true
+				counts[reason.Rule]++
+			}
+		}
+	}
+	return counts
 }
 
 // The variable WEIR_DECIDE_ORDERS sets the size of the shop. docs/performance.md has the figures for 30,000.
@@ -85,10 +103,14 @@ func TestAnswersAgreeWithTheStream(t *testing.T) {
 			for _, action := range strongest {
 				honest[action]++
 			}
+			t.Logf("honest orders by the rule that stopped them: %v", stoppedByRule(answers, strongest))
 			t.Logf("%d answers, %d with matches, %d differ; honest orders: %v; fraud: %v", len(answers), matched, differing,
 				honest, fraud)
 			if matched == 0 || differing*1000 > len(answers) || honest[assessment.Block]*10_000 > len(strongest) {
 				t.Error("want some matches, at most 0.1% that differ, and at most 1 in 10,000 honest orders blocked")
+			}
+			if stopped := len(strongest) - honest[assessment.Approve]; stopped*200 > len(strongest) {
+				t.Errorf("%d of %d honest orders aren't approved, want at most 1 in 200", stopped, len(strongest))
 			}
 		})
 	}
