@@ -184,6 +184,8 @@ func (c *Case) addVerdicts(alerts []*input, visits []visit) {
 	for i, v := range visits {
 		if c.Orders[i].Verdict = weakestFirst[ranks[v.ID]]; v.cleared {
 			c.Orders[i].Verdict = alert.FalsePositive
+		} else if v.isRestored {
+			c.Orders[i].Verdict = alert.Confirmed
 		}
 	}
 }

@@ -1,7 +1,8 @@
 // Package cases joins alerts into cases: one for each fraudster or ring. It does no I/O and has no clock.
 //
 // A case is a function of the alerts and orders alone, so every view server derives the same cases, whatever the order
-// of events. Decisions change a case's status, but never which alerts it has. docs/cases.md explains the rules.
+// of events. Decisions change a case's status, but not which alerts it has, except that a confirmed case stays whole
+// after an erasure. docs/cases.md explains the rules.
 //
 //	case.go       what a case consists of
 //	joiner.go     keeps cases up to date, and rebuilds only what a change can affect
@@ -22,6 +23,7 @@
 //	suspects.go   tells card testers and ring members from bystanders
 //	surge.go      tells the tests in a surge from strangers who resemble them, and describes it
 //	join.go       groups alerts
+//	confirmed.go  keeps a confirmed case whole after an erasure
 //	describe.go   lists a group's members, orders, links and money, and what to block
 //	spare.go      finds honest customers' orders, and what a confirmation must spare
 //	words.go      writes the sentences

@@ -162,6 +162,8 @@ type footprint struct {
 	visits []visit // each order once
 	// loose is set if the alert is about something that strangers share, so that it joins none of them.
 	loose bool
+	// confirmations has the ids of the confirmations that the alert was part of.
+	confirmations []string
 }
 
 // visit is an order in a footprint.
@@ -171,6 +173,8 @@ type visit struct {
 	firm    bool     // it is suspicious itself, and not just for using a hub
 	cleared bool     // see clearFalsePositives
 	links   []string // the cards, devices, addresses and email addresses that it may be joined by
+
+	isRestored bool // only its confirmation keeps it in the case; see restoreConfirmed
 }
 
 func (f *footprint) hasOnePerson() bool {
@@ -184,6 +188,7 @@ func (j *Joiner) trace(in *input) *footprint { return j.traceAmong(in, j.ordersO
 // traceAmong is like trace, but takes the orders of the alert's entity from a function.
 func (j *Joiner) traceAmong(in *input, ordersOf func(entity string) []string) *footprint {
 	f := &footprint{alert: in, visits: j.visitsOf(in, ordersOf)}
+	f.confirmations = f.findConfirmations() // first, because markFirm may drop visits
 	j.markFirm(f)
 	j.findLinks(f)
 	return f
@@ -200,6 +205,9 @@ func (f *footprint) joinKeys() []ref {
 		for _, entity := range v.links {
 			keys = append(keys, itsRegion.of(entity))
 		}
+	}
+	for _, id := range f.confirmations {
+		keys = append(keys, itsRegion.of("confirmation:"+id))
 	}
 	return keys
 }

@@ -25,6 +25,7 @@ type group struct {
 	ignored     map[string]string // why, by entity
 	first, last event.UnixMilli
 	parent      *group // set once it has been merged into another
+	isReunited  bool   // see restoreConfirmed
 
 	core  map[string]*coreThing // only for a patch, whose few orders can't classify these entities
 	usual map[string]int64      // see usualTests; likewise, a patch gives those of the whole ring
@@ -82,7 +83,7 @@ func (j *Joiner) join(alerts []*input) []*group {
 		g.ignored = ignored
 		j.addCompanions(g)
 	}
-	groups := attach(firm, roots(loose))
+	groups := j.restoreConfirmed(attach(firm, roots(loose)))
 	for _, g := range groups {
 		slices.SortFunc(g.alerts, compareInputs)
 	}
@@ -207,14 +208,19 @@ func roots(groups []*group) []*group {
 		g.visits = map[string]visit{}
 		for _, in := range g.alerts {
 			for _, v := range in.footprint.visits {
-				if known, ok := g.visits[v.ID]; !ok || v.firm && !known.firm {
-					g.visits[v.ID] = v
-				}
+				g.addVisit(v)
 			}
 		}
 	}
 	slices.SortFunc(groups, func(a, b *group) int { return compareAlerts(a.alerts[0].Alert, b.alerts[0].Alert) })
 	return groups
+}
+
+// addVisit adds an order to the group. Of several visits of one order, it keeps the first that is firm.
+func (g *group) addVisit(v visit) {
+	if known, ok := g.visits[v.ID]; !ok || v.firm && !known.firm {
+		g.visits[v.ID] = v
+	}
 }
 
 // addCompanions adds the orders that no rule has matched, but that new accounts placed with the group's cards and

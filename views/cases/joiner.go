@@ -25,6 +25,9 @@ type Options struct {
 	Exchange query.Exchange
 	// Trusted reports whether an entity, such as ip:192.0.2.1, is listed as shared by honest shoppers. It may be nil.
 	Trusted func(entity string) bool
+	// Confirmed returns the ids of the orders that the confirmation of a case has marked, in any order. If it is nil, an
+	// erasure can take confirmed orders out of their case.
+	Confirmed func(confirmation string) []string
 	// Alerts returns an entity's current row of the alerts table, or nil if it has none. Only Shelve needs it.
 	Alerts func(entity string) (*table.Case, error)
 	// Saves makes the joiner remember what Save has yet to write. Restore also needs Alerts.

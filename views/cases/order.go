@@ -45,6 +45,8 @@ type order struct {
 	opened   event.UnixMilli   // when the account was created; 0 if unknown
 	since    event.UnixMilli   // if earlier orders had the same id, hits before this time are theirs
 
+	confirmations []confirmation // those that stand
+
 	paid     bool // now or at some time before
 	disputed bool // or reported as fraud by the issuer
 	secured  bool // a payment passed 3-D Secure
@@ -72,6 +74,7 @@ func newOrder(entity string, row *table.Order) *order {
 	o.pickup = row.Terms.GetShipping() == event.ShippingPickup
 	o.inShop, o.erased = links.IsInShop(row), orders.IsErased(row)
 	o.spared = o.erased && marks.SpareIn(row, outcome.Ever).IsWhole()
+	o.confirmations = confirmationsOf(row)
 	o.State, o.RiskStatus = o.readPayments(row), outcome.StatusOf(row)
 	o.BlockedAtCheckout = o.RiskStatus == outcome.Blocked &&
 		outcome.ChangeAt(row, outcome.Ever).Source == assessment.FromAnswer

@@ -50,7 +50,7 @@ type spoke struct {
 
 // newRing returns the ring of a case that was just described, or nil if the case can't be patched.
 func (j *Joiner) newRing(c *Case, g *group) *ring {
-	if slices.ContainsFunc(g.alerts, isFalsePositive) {
+	if g.isReunited || slices.ContainsFunc(g.alerts, isFalsePositive) {
 		return nil
 	}
 	r := &ring{Case: c, visits: g.sorted, usual: g.usual, bystanders: len(g.bystanders), core: map[string]*coreThing{},

@@ -15,6 +15,7 @@
 //	offer.go    lets new servers copy them
 //	source.go   reads orders for the joiner
 //	trusted.go  follows the list of trusted networks
+//	confirmed.go finds the orders that a confirmation has marked
 //	rates.go    notices when exchange rates change
 //	entry.go    a case with its status and history
 //	pack.go     a compact form for decided cases

@@ -279,7 +279,7 @@ func (s *Service) Run(ctx context.Context) error {
 	take, stop := s.cfg.Tables.Watch()
 	defer stop()
 	u := &updater{Service: s, source: &source{ctx: ctx, tables: s.cfg.Tables},
-		trusted: newTrusted(s.cfg.Rules, s.cfg.Lists), unread: map[string]bool{}}
+		trusted: newTrusted(s.cfg.Rules, s.cfg.Lists), confirmed: newConfirmed(s.cfg.Lists), unread: map[string]bool{}}
 	if _, ok := s.cfg.Tables.(resumable); ok && s.cfg.Dir != "" {
 		files := &store{dir: s.cfg.Dir, log: s.cfg.Logger}
 		defer files.close() // the next start checks the files

@@ -28,6 +28,7 @@ type updater struct {
 	source    *source
 	joiner    *cases.Joiner
 	trusted   *trusted
+	confirmed *confirmed
 	rates     usedRates
 	base      string // the currency of the joiner's cases
 	indexed   bool   // the index of links has been complete since it last failed
@@ -204,7 +205,8 @@ func (u *updater) touchOrders(c *Changes, exchange query.Exchange) {
 // options returns the options for a joiner that starts over, and notes the currency and rates that it uses.
 func (u *updater) options(exchange query.Exchange) cases.Options {
 	u.base = exchange.Base
-	options := cases.Options{Exchange: u.rates.record(exchange), Trusted: u.trusted.has, Alerts: u.cfg.Tables.Alerts}
+	options := cases.Options{Exchange: u.rates.record(exchange), Trusted: u.trusted.has, Alerts: u.cfg.Tables.Alerts,
+		Confirmed: u.confirmed.ordersOf}
 	if u.store != nil {
 		options.Saves, options.Archive = true, u
 	}
