@@ -88,12 +88,17 @@ func (e Entry) Text(skip string) string {
 		if len(line) >= e.Dent {
 			line = line[e.Dent:]
 		}
-		if skip != "" && strings.HasPrefix(line, skip) {
+		if skip != "" && (strings.HasPrefix(line, skip) || hasQuotedKey(line, strings.TrimSuffix(skip, ":"))) {
 			continue
 		}
 		b.WriteString(strings.TrimRight(line, " \t\r") + "\n")
 	}
 	return b.String()
+}
+
+// hasQuotedKey reports whether a line starts with a key in quotes, and its colon.
+func hasQuotedKey(line, key string) bool {
+	return strings.HasPrefix(line, `"`+key+`":`) || strings.HasPrefix(line, "'"+key+"':")
 }
 
 // flowText formats a flow-style node on one line. The YAML library's String methods keep the line breaks and

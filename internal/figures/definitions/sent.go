@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"mime"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -160,15 +161,18 @@ type Sent struct {
 }
 
 // InDocument wraps the YAML of a single definition in a document, and adds its id if that is missing. YAML that is
-// already a whole document is returned unchanged.
+// already a whole document is returned unchanged, and so is invalid YAML, whose problem the caller's parser reports.
 func InDocument(of rulebook.Subject, id, yaml string) (string, Sent) {
-	hasTopLevel := func(key string) bool { return strings.Contains("\n"+yaml, "\n"+key+":") }
 	sent := Sent{Of: of, Name: of.One() + " " + id}
-	if hasTopLevel(of.String()) {
+	top, err := readTopLevel(yaml)
+	if err != nil || slices.Contains(top.keys, of.String()) {
 		return yaml, sent
 	}
-	if key := bookNames[of].key; !hasTopLevel(key) {
-		yaml, sent.lines = key+": "+id+"\n"+yaml, 1
+
+	yaml = top.text
+	if key := bookNames[of].key; !slices.Contains(top.keys, key) {
+		yaml = top.withFirst(key + ": " + id)
+		sent.lines = 1
 	}
 	sent.lines, sent.columns = sent.lines+1, 4
 	return yamlfile.List(of.String(), []string{yaml}), sent
