@@ -77,7 +77,8 @@ func listMonitors(ctx context.Context, a *app, _ []string) error {
 		for _, m := range list.Monitors {
 			by, when := changedBy(m.Author, m.ChangedAt)
 			fmt.Fprintf(w, "%s\t%d\t%s\t%s\t%s %s\t%s\t%s\t%s\t%s\n", m.ID, m.Version, m.Metric,
-				cmp.Or(oneLine(strings.Join(m.Where, " ")), "-"), m.When, m.Limit, m.For, by, when, oneLine(m.Problem))
+				cmp.Or(oneLine(strings.Join(m.Where, " ")), "-"), m.When, m.Limit, m.For, by, when,
+				oneLine(cmp.Or(m.Problem, m.Waiting)))
 		}
 	})
 }

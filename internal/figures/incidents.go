@@ -51,5 +51,6 @@ func NewIncidents(c *core.Server, problems func() ([]incidents.Problem, bool), i
 	c.Register(service)
 	routes.Incidents, routes.Service = service, service
 	watched.Incidents, watched.Problems = service, service.MonitorProblems
+	watched.Waiting = service.MonitorWaiting
 	return core.Join("incidents", []route.Feature{routes.Feature(), watched.Feature()}, tasks...), service
 }

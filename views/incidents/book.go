@@ -65,6 +65,8 @@ type verdict struct {
 	Broken map[string]string `json:"broken,omitempty"`
 	// BrokenOwn has those of the monitors on weir itself, which are also evaluated between the shop's checks.
 	BrokenOwn map[string]string `json:"broken_own,omitempty"`
+	// Waiting says, by monitor, why it can't open an incident for now.
+	Waiting map[string]string `json:"waiting,omitempty"`
 }
 
 // contents is what the topic of incidents holds. The values in its maps are never modified.

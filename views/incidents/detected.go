@@ -44,7 +44,7 @@ func (k *checker) takeReport(c *contents, src query.Metrics, report normal.Repor
 	v := verdict{State: string(report.State), LearningDays: report.LearningDays, At: at.Truncate(time.Minute),
 		Total:    &IncidentTotal{Metric: "orders", Actual: report.Orders, Normal: (*IncidentRange)(report.NormalOrders)},
 		Payments: paymentsOf(report.Payments), Written: c.verdict.Written, Broken: c.verdict.Broken,
-		BrokenOwn: c.verdict.BrokenOwn}
+		BrokenOwn: c.verdict.BrokenOwn, Waiting: c.verdict.Waiting}
 	if !reflect.DeepEqual(v, c.verdict) {
 		v.Written = now
 	}
@@ -94,7 +94,7 @@ func (k *checker) describe(d *normal.Incident, src query.Metrics, at, now time.T
 	in := Incident{ID: newID("i-", d.Key), Kind: string(d.Kind), Severity: "high", Title: title(d),
 		Summary: summary(d, at, k.Catalogue.CurrentShop().Location()), Metric: d.Metric, Labels: map[string]string{},
 		Since: d.Since.UTC(), OpenedAt: d.Opened.UTC(), EndedAt: query.Known(d.Ended),
-		Actual: IncidentActual{d.Actual, d.Failed, d.Of}, Normal: IncidentNormal{Value: d.Expected},
+		Actual: IncidentActual{Value: d.Actual, Failed: d.Failed, Of: d.Of}, Normal: IncidentNormal{Value: d.Expected},
 		Works: []IncidentSlice{}, Also: append([]string{}, d.Also...), Errors: []IncidentError{}}
 	maps.Copy(in.Labels, d.Labels)
 	for _, labels := range d.Works {

@@ -15,6 +15,7 @@
 //	check.go      one check, and the records that it changes
 //	detected.go   incidents that the detector finds
 //	monitored.go  incidents that monitors open (monitored_payments.go: their failed payments)
+//	waiting.go    why a monitor is waiting
 //	problems.go   incidents of weir's own connections; pure
 //	own.go        incidents of the monitors on weir itself; pure
 //	acknowledge.go who is looking after an incident

@@ -1,6 +1,7 @@
 package incidents
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -54,9 +55,12 @@ func TestAMonitorOnlyMeasuresTheLiveFeed(t *testing.T) {
 		want  string
 	}{{time.Minute, ""}, {59 * time.Minute, ""}, {time.Hour, "opened"}} {
 		at := noon.Add(c.after)
-		reading.Since = at.Add(-time.Hour)
+		reading.Since, reading.Until = at.Add(-time.Hour), at
 		if got := s.step(t, moment{at, true}); got != c.want {
 			t.Errorf("%v after the first live event: got %q, want %q", c.after, got, c.want)
+		}
+		if why := s.verdict.Waiting["few"]; strings.Contains(why, "13:00 UTC") != (c.want == "") {
+			t.Errorf("%v after the first live event, it waits because of %q", c.after, why)
 		}
 	}
 	if len(s.records) != 2 {

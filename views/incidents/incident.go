@@ -59,8 +59,9 @@ type IncidentRange struct {
 
 // Incident is a period in which a part of the shop didn't sell normally, or a monitor's condition held.
 type Incident struct {
-	ID       string            `json:"id"`
-	Kind     string            `json:"kind" enum:"missing,failing,cheap,limit,silent,connection,pipeline" doc:"missing: too few events. failing: too many failed payments. cheap: items sell for too little. limit: a monitor's condition holds. silent: no events arrive at all. connection: weir can't read from a provider, or the books differ. pipeline: the condition of a monitor on weir itself holds; its times go by the clock"`
+	ID   string `json:"id"`
+	Kind string `json:"kind" enum:"missing,failing,cheap,limit,silent,connection,pipeline" doc:"what went wrong"`
+
 	Status   string            `json:"status" enum:"open,resolved"`
 	Severity string            `json:"severity"`
 	Title    string            `json:"title" example:"Card payments in France are failing"`
@@ -88,11 +89,17 @@ type Incident struct {
 	MergedInto string `json:"merged_into,omitempty" doc:"it ended because it is part of the incident with this id"`
 }
 
-// IncidentActual is what happened since an incident began.
+// IncidentActual is what was measured: since the incident began or, for a monitor, in one period.
 type IncidentActual struct {
 	Value  float64 `json:"value" doc:"missing and silent: events. failing: share of payments that succeeded, 0 to 1. cheap: average price in minor units. limit: the metric's value"`
 	Failed int64   `json:"failed,omitempty" doc:"failing, and monitors of payments: failed payments"`
 	Of     int64   `json:"of,omitempty" doc:"failing, and monitors of payments: all payments"`
+
+	From *time.Time `json:"from,omitempty" doc:"limit: start of the period that value, failed and of cover"`
+	To   *time.Time `json:"to,omitempty" doc:"limit: end of that period"`
+
+	TotalFailed int64 `json:"total_failed,omitempty" doc:"monitors of payments: failed payments since it began"`
+	TotalOf     int64 `json:"total_of,omitempty" doc:"monitors of payments: all payments since it began"`
 }
 
 // IncidentNormal is what was expected instead.

@@ -30,6 +30,7 @@ type Reading struct {
 	Known        bool // if not, as while learning, the monitor stays as it is
 	Firing       bool
 	Since        time.Time // start of the measured period
+	Until        time.Time // its end; zero if the value isn't that of a period
 	Value, Limit float64   // Limit is the normal value if the monitor has no fixed limit
 	Summary      string    // both, in a sentence
 	// Began is the first bad minute, if the monitor has just begun to fire and that is known.
@@ -40,6 +41,8 @@ type Reading struct {
 	Orders string
 	// Problem says why the evaluation failed, and what to do about it. Every role may see it.
 	Problem string
+	// Waiting says why the reading isn't known although nothing has failed, in a sentence.
+	Waiting string
 }
 
 // brokenAfter is how long a monitor must fail at every check before its problem is shown. That outlasts a restart, and
@@ -50,7 +53,8 @@ const brokenAfter = 2 * time.Minute
 const beforeRecovery = " Earlier: "
 
 // evaluateMonitors opens, updates and resolves the monitors' incidents. A silent shop is one incident, so it opens no
-// others. Deleting a monitor resolves its incident. The verdict gets the problems of monitors that keep failing.
+// others. Deleting a monitor resolves its incident. The verdict gets the problems of monitors that keep failing, and
+// says which monitors are waiting.
 func (k *checker) evaluateMonitors(c *contents, src query.Metrics, at, now time.Time) error {
 	if k.Monitors == nil {
 		return nil
@@ -64,9 +68,11 @@ func (k *checker) evaluateMonitors(c *contents, src query.Metrics, at, now time.
 	}
 	var errs []error
 	failingSince, problems := map[string]time.Time{}, map[string]string{}
+	waiting := map[string]string{}
 	for _, m := range k.Monitors() {
 		old := unresolved[m.ID]
 		if old == nil && c.verdict.State == string(normal.NoData) {
+			waiting[m.ID] = waitsForEvents
 			continue
 		}
 		reading, err := m.Evaluate(src, at, old != nil)
@@ -80,7 +86,11 @@ func (k *checker) evaluateMonitors(c *contents, src query.Metrics, at, now time.
 			}
 		}
 		// A period that reaches back before the live feed lacks whatever the import didn't have.
-		known := err == nil && reading.Known && (old != nil || !reading.Since.Before(c.liveSince()))
+		isTooEarly := old == nil && reading.Since.Before(c.liveSince())
+		known := err == nil && reading.Known && !isTooEarly
+		if why := k.whyWaiting(c, &reading, isTooEarly); why != "" {
+			waiting[m.ID] = why
+		}
 		if known && reading.Firing {
 			if reading.Began.Before(c.liveSince()) {
 				reading.Began = time.Time{}
@@ -94,6 +104,7 @@ func (k *checker) evaluateMonitors(c *contents, src query.Metrics, at, now time.
 		}
 	}
 	k.failingSince, c.verdict.Broken = failingSince, problems
+	c.verdict.Waiting = waiting
 	for _, r := range unresolved {
 		in, end := r.Incident, slices.MaxFunc([]time.Time{at, r.Incident.OpenedAt}, time.Time.Compare)
 		if _, reported, ok := strings.Cut(in.Summary, beforeRecovery); ok {
@@ -118,6 +129,9 @@ func (m *Monitor) incident(r *Reading, old *record, at time.Time) Incident {
 		Title: cmp.Or(m.Title, m.ID), Summary: r.Summary, Metric: m.Metric, Labels: map[string]string{},
 		Since: cmp.Or(r.Began, r.Since, at).UTC(), OpenedAt: at, Actual: IncidentActual{Value: r.Value},
 		Normal: IncidentNormal{Value: r.Limit}, Works: []IncidentSlice{}, Also: []string{}, Errors: []IncidentError{}}
+	if !r.Until.IsZero() {
+		in.Actual.From, in.Actual.To = new(r.Since.UTC()), new(r.Until.UTC())
+	}
 	if r.Recovery != "" {
 		in.Summary = "Recovering: " + r.Recovery + beforeRecovery + r.Summary
 	}

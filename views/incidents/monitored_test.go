@@ -100,6 +100,26 @@ func TestAMonitorOfPaymentsCountsTheFailuresAndTheirErrors(t *testing.T) {
 	}
 }
 
+func TestAMonitorsValueAndCountsCoverTheSamePeriod(t *testing.T) {
+	s := newShop(query.Shop{})
+	for ago, n := range map[time.Duration]int64{40 * time.Minute: 100, 5 * time.Minute: 7} {
+		s.table.Add(querytest.Key(failedPayments, "1m", noon.Add(-ago), "card", "EU", "FR", "error"), n, n)
+	}
+	reading := Reading{Known: true, Firing: true, Value: 7, Since: noon.Add(-15 * time.Minute), Until: noon,
+		Began: noon.Add(-time.Hour)}
+	s.Monitors = func() []Monitor {
+		return []Monitor{{ID: "many", Metric: failedPayments,
+			Evaluate: func(query.Metrics, time.Time, bool) (Reading, error) { return reading, nil }}}
+	}
+
+	s.step(t, moment{noon, true})
+	got := s.records[newID("i-", "many", noon.UnixMilli())].Incident.Actual
+	if got.Value != 7 || got.Failed != 7 || got.TotalFailed != 107 ||
+		!got.From.Equal(reading.Since) || !got.To.Equal(noon) {
+		t.Errorf("got %+v", got)
+	}
+}
+
 func TestOlderPublishersDoNotSeeTheIncidentOfAMonitorOnTheFacts(t *testing.T) {
 	s, stored := newShop(query.Shop{}), newBook()
 	reading := s.watch("Backlog", "total>=100", "country!:FR", "channel:app")

@@ -48,7 +48,11 @@ func (s *Routes) routes(r route.Router) {
 	s.registerAcknowledgements(r)
 	r = r.Needs(s.Incidents != nil, "incidents aren't available on this server")
 	route.Add(r, access.Viewer, route.Op{ID: "list-incidents", Path: "GET /v1/incidents", Tag: "incidents",
-		Summary: "Get whether the shop is selling normally, and list incidents", Errors: []int{503}},
+		Summary: "Get whether the shop is selling normally, and list incidents", Errors: []int{503},
+		Description: "An incident's kind is missing (too few events), failing (too many failed payments), " +
+			"cheap (items sell for too little), limit (a monitor's condition holds), silent (no events arrive at " +
+			"all), connection (weir can't read from a provider, or the books differ) or pipeline (the condition " +
+			"of a monitor on weir itself holds; its times go by the clock)."},
 		s.listIncidents)
 	route.Add(r, access.Viewer, route.Op{ID: "get-incident", Path: "GET /v1/incidents/{id}", Tag: "incidents",
 		Summary: "Get an incident", Errors: []int{404, 503}}, s.getIncident)

@@ -76,6 +76,8 @@ func evaluate(ctx context.Context, m monitor.Monitor, src Source, at time.Time, 
 		}
 		if err == nil && r.Known {
 			reading = t.reading(r)
+		} else if err == nil {
+			reading = incidents.Reading{Since: r.Since, Until: r.Until, Waiting: t.whyUntested(r)}
 		}
 		return err
 	})

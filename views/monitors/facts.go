@@ -157,6 +157,8 @@ func (t *test) reading(r result) incidents.Reading {
 	}
 	if t.isStock() {
 		r.Orders += "&" + url.Values{"from": {""}, "to": {r.Until.Format(time.RFC3339)}}.Encode()
+	} else {
+		r.Reading.Until = r.Until
 	}
 	return r.Reading
 }

@@ -37,7 +37,7 @@ type MonitorPreview struct {
 	Limit    *float64       `json:"limit" doc:"the fixed limit for one tested period, in the unit of the points"`
 	Fired    []FiringPeriod `json:"fired" doc:"oldest first"`
 	Points   []TestedValue  `json:"points" doc:"one for each test, oldest first"`
-	Present  string         `json:"present,omitempty" doc:"a backlog or a figure about weir has no past, so it gets one test: this is its result"`
+	Present  string         `json:"present,omitempty" doc:"result of the only test of a backlog, or of weir itself"`
 	Reason   string         `json:"reason,omitempty" doc:"why nothing was tested; present if tests is 0"`
 }
 

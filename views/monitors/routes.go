@@ -31,6 +31,8 @@ type Routes struct {
 	NotifiesIncidents func() bool
 	// Problems returns why monitors can't be checked, by their id. It may be nil.
 	Problems func() map[string]string
+	// Waiting returns why a monitor on the shop can't fire for now, or "". It may be nil.
+	Waiting func(id string) string
 }
 
 // Feature returns what the feature adds to a view server.
@@ -77,6 +79,7 @@ type Monitors struct {
 type CurrentMonitor struct {
 	monitor.Monitor
 	Problem   string     `json:"problem" doc:"why it can't be evaluated, such as a removed metric or a query that keeps failing; empty if it can"`
+	Waiting   string     `json:"waiting,omitempty" doc:"why it can't fire or notify for now, as after an import"`
 	Version   int64      `json:"version" doc:"starts at 1, and increases with each change"`
 	Text      string     `json:"text" doc:"the definition as YAML"`
 	Author    string     `json:"author" doc:"author of the last change"`
@@ -124,6 +127,12 @@ func (s *Routes) allMonitors() *monitorsOutput {
 			if m.Problem == "" && !m.Paused {
 				out.Body.Monitors[i].Problem = problems[m.ID]
 			}
+		}
+	}
+	for i := range out.Body.Monitors {
+		m := &out.Body.Monitors[i]
+		if s.Waiting != nil && m.Problem == "" && !m.Paused && vitalOf(s.Catalogue, &m.Monitor) == nil {
+			m.Waiting = s.Waiting(m.ID)
 		}
 	}
 	return out

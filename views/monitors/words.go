@@ -67,6 +67,19 @@ func (t *test) summary(r result) string {
 	return text
 }
 
+// whyUntested says why a test had no result. It returns "" in quiet hours, which the user has asked for.
+func (t *test) whyUntested(r result) string {
+	switch {
+	case r.Until.IsZero():
+		return ""
+	case !r.hasValue:
+		return "Its latest period has too few events, or incomplete data."
+	case !t.m.IsFixed() && r.normal == nil:
+		return "There is no normal range yet. That takes 14 days of history."
+	}
+	return "Its metric had no events in the week before, so a low value doesn't count as a drop."
+}
+
 // problemOf explains why a test failed, and what to do. Every role sees that, so it quotes only the errors that the API
 // would also show. Others may name files or hosts.
 func problemOf(err error) string {

@@ -136,7 +136,7 @@ func incidentFields(in *incidents.Incident, o origin) []field {
 // incidentAdvice returns where to start looking for the cause of an open incident.
 func incidentAdvice(in *incidents.Incident) string {
 	switch kind := normal.Kind(in.Kind); {
-	case kind == normal.Failing || in.Actual.Failed > 0:
+	case kind == normal.Failing || in.Actual.Failed > 0 || in.Actual.TotalFailed > 0:
 		return "Check your payment provider's status page and your latest changes to the checkout, and try to pay yourself."
 	case in.Page != "":
 		return "Open Pipeline in weir, or run weir doctor. Meanwhile, figures and fraud checks may lack events."

@@ -52,7 +52,7 @@ function Status({ m }: { m: api.CurrentMonitor }) {
   if (!open) return null
   if (open.incidents.some(i => i.monitor === m.id)) return <Pill of={['bad', 'Incident open', 'bell']} />
   if (silenced.value.some(i => i.monitor === m.id)) return <Pill of={['', 'Incident open', 'bell']} />
-  const checked = vitalOf(m.metric) || (open.state !== 'behind' && open.state !== 'no_data')
+  const checked = vitalOf(m.metric) || (!m.waiting && open.state !== 'behind' && open.state !== 'no_data')
   return <Pill of={checked ? ['', 'No incident'] : ['info', 'Waiting for data', 'clock']} />
 }
 
@@ -87,7 +87,7 @@ function List() {
                     icon="bell"
                     title={m.title}
                     href={to('monitors', m.id)}
-                    text={m.problem || describe(m)}
+                    text={m.problem || (m.waiting ? `${describe(m)}. ${m.waiting}` : describe(m))}
                   >
                     <Status m={m} />
                     <Silence monitor={m.id} />
@@ -185,6 +185,12 @@ function One({ id }: { id: string }) {
           <div class="strip bad panel" role="alert">
             <Icon name="warn" size="14" />
             <span>This monitor can’t fire: {m.problem}</span>
+          </div>
+        )}
+        {m?.waiting && (
+          <div class="strip panel" role="status">
+            <Icon name="clock" size="14" />
+            <span>{m.waiting}</span>
           </div>
         )}
         <div class="grid">

@@ -11,7 +11,7 @@ export function reasonForFailures(payments: api.IncidentPayments | undefined, in
   const { explained_by: reason, failed, card_testing: tested, of, normal_share: usual } = payments
   if (reason !== 'neither') return reason
   const excess = failed - tested - usual * (of - tested)
-  const during = incidents.reduce((sum, i) => sum + (i.actual?.failed ?? 0), 0)
+  const during = incidents.reduce((sum, i) => sum + (i.actual?.total_failed ?? i.actual?.failed ?? 0), 0)
   // An incident misses a few failures at its edges, and the rest of the day varies too.
   return during > 0 && excess - during <= Math.max(during / 4, 3 * Math.sqrt(usual * of)) ? 'incident' : 'unknown'
 }
