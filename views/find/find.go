@@ -115,10 +115,7 @@ func (s *searcher) parse() bool {
 		s.Kind, s.Text = cmp.Or(s.Kind, kind), event.Unpaste(id)
 	}
 	if s.Mask != nil {
-		// Only a whole mask counts. With text around it, a user could test what the hidden value starts or ends with.
-		if value := s.Mask.Reveal(s.Text, new(bool)); s.Mask.Hide(value) == s.Text {
-			s.Text, s.revealed = value, true
-		}
+		s.Text, s.revealed = s.Mask.RevealWhole(s.Text)
 	}
 	return s.Text != "" && utf8.ValidString(s.Text) && !strings.ContainsFunc(s.Text, unicode.IsControl)
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/url"
 	"regexp"
 	"slices"
 	"strconv"
@@ -206,7 +205,7 @@ func (s *Routes) listEntries(ctx context.Context, in *entriesInput) (*entriesOut
 	if err != nil {
 		return nil, err
 	}
-	hadMask := route.WithMaskedSearch(ctx, url.Values{"q": {in.Q}}).Has(personal.MaskedSearch)
+	hadMask := personal.From(ctx).HasMaskedSearch()
 	page, total := s.Lists.Page(func(e lists.Entry) bool {
 		return e.List == in.Name && e.Active(now) && (in.Kind == "" || e.Kind() == in.Kind) && found(e) &&
 			(!hadMask || personal.IsKind(e.Kind()))
@@ -305,7 +304,13 @@ func (s *Routes) emailResolver(ctx context.Context) (entity func(address string)
 // listedEntity normalizes a value from a request, which may be a mask unless it is an order's id.
 func (s *Routes) listedEntity(ctx context.Context, kind, value string, ofEmail func(string) string) (string, error) {
 	if s.Privacy != nil && personal.IsKind(kind) {
-		value = cmp.Or(personal.From(ctx), s.Privacy.Mask).Reveal(value, new(bool))
+		mask := cmp.Or(personal.From(ctx), s.Privacy.Mask)
+		plain, isMask := mask.RevealWhole(event.TrimText(value))
+		if isMask {
+			value = plain
+		} else if mask.Reveal(value, new(bool)) != value { // erasure wouldn't find the value inside other text
+			return "", errors.New("there is other text around the mask; send the mask on its own")
+		}
 	}
 	if maskText.MatchString(value) && !personal.IsKind(kind) {
 		return "", errors.New("this is a mask, which stands for a person or card; use the " + kind + "'s own id")
@@ -341,6 +346,7 @@ func (s *Routes) listedEntities(ctx context.Context, b *NewEntries) (entities []
 	var detail []string
 	seen := map[string]bool{}
 	ofEmail, failure := s.emailResolver(ctx)
+	isErased := s.Privacy.ErasedMasks(ctx)
 	for i, value := range b.Values {
 		if b.Kind == "ip" {
 			if value = lists.StripComment(value); value == "" {
@@ -348,6 +354,9 @@ func (s *Routes) listedEntities(ctx context.Context, b *NewEntries) (entities []
 			}
 		}
 		entity, err := s.listedEntity(ctx, b.Kind, value, ofEmail)
+		if err == nil && isErased(event.TrimText(value)) {
+			err = errors.New("this mask stands for a customer who has been erased; reload the page")
+		}
 		switch {
 		case failure() != nil:
 			return nil, s.Problem(failure())

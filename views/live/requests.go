@@ -147,6 +147,10 @@ func (c *conn) subscribe(f *clientFrame) {
 		return
 	}
 	if c.hub.told != nil && co.response == nil {
+		if hadMasks && c.hub.private.Audited != nil {
+			filter = f.filter()
+			c.hub.private.Audited(filter)
+		}
 		c.hub.told(asker.Who, c.address, f.Topic, filter)
 	}
 }

@@ -31,6 +31,8 @@ type Private struct {
 	Unnamed func(status int) string
 	// Guesses, if set, reports whether a filter would confirm a guess of personal data. Such a filter is refused.
 	Guesses func(filter map[string][]string) bool
+	// Audited, if set, is used instead of Reveal on the copy of a filter that the audit log gets.
+	Audited func(filter map[string][]string)
 }
 
 // LeastRoles returns the minimum role for each topic, keyed by the topic's first segment.

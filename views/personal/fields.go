@@ -56,7 +56,10 @@ func (m *Mask) Guesses(params map[string][]string) bool {
 		if plain, err := url.PathUnescape(value); err == nil && (plain == metric.None || plain == metric.Other) {
 			continue
 		}
-		if IsLabel(label) && m.Hide(m.Reveal(value, new(bool))) != value {
+		if !IsLabel(label) {
+			continue
+		}
+		if _, isMask := m.RevealWhole(value); !isMask {
 			return true
 		}
 	}

@@ -10,8 +10,11 @@ import (
 	"crypto/sha256"
 	"crypto/subtle"
 	"encoding/base64"
+	"maps"
 	"regexp"
+	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 )
 
@@ -20,12 +23,36 @@ import (
 type Mask struct {
 	// Renames, if set, returns replacements for names that quote personal data, or nil if there are none.
 	Renames func() *strings.Replacer
+	// Erasures returns the hashes of recent erasures, and whether there has ever been one. IsStored reports whether an
+	// order, feature or alert has a value. Without both, an old mask can bring an erased value into the audit log.
+	Erasures func() (marks map[string]int64, ever bool, err error)
+	IsStored func(ctx context.Context, value string) bool
 
 	mac   []byte
 	block cipher.Block
 
-	isClosed bool         // Reveal leaves masks as they are
-	opened   *atomic.Bool // set by Reveal; nil unless the Mask belongs to one request
+	isClosed bool    // Reveal leaves masks as they are
+	opened   *opened // nil unless the Mask belongs to one request
+}
+
+// opened is what the Mask of one request has revealed.
+type opened struct {
+	mu       sync.Mutex
+	values   map[string]bool
+	inSearch atomic.Bool // one of them was in the parameter q
+}
+
+// note records a revealed value. The receiver may be nil.
+func (o *opened) note(value string) {
+	if o == nil {
+		return
+	}
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.values == nil {
+		o.values = map[string]bool{}
+	}
+	o.values[value] = true
 }
 
 // New returns a Mask whose key is derived from a secret that the view servers share. If secret is empty, the key is
@@ -47,11 +74,24 @@ func New(secret string) (*Mask, error) {
 
 // ForRequest returns a copy of m for one request. The copy reveals masks only if mayReveal is set.
 func (m *Mask) ForRequest(mayReveal bool) *Mask {
-	return &Mask{Renames: m.Renames, mac: m.mac, block: m.block, isClosed: !mayReveal, opened: new(atomic.Bool)}
+	return &Mask{Renames: m.Renames, mac: m.mac, block: m.block, isClosed: !mayReveal, opened: new(opened)}
 }
 
 // HasRevealed reports whether a request's Mask has revealed a value. If so, errors must not quote the request.
-func (m *Mask) HasRevealed() bool { return m != nil && m.opened != nil && m.opened.Load() }
+func (m *Mask) HasRevealed() bool { return len(m.Revealed()) > 0 }
+
+// Revealed returns the values that a request's Mask has revealed, sorted. The Mask may be nil.
+func (m *Mask) Revealed() []string {
+	if m == nil || m.opened == nil {
+		return nil
+	}
+	m.opened.mu.Lock()
+	defer m.opened.mu.Unlock()
+	return slices.Sorted(maps.Keys(m.opened.values))
+}
+
+// HasMaskedSearch reports whether RevealFilters has found a mask in the request's q. The Mask may be nil.
+func (m *Mask) HasMaskedSearch() bool { return m != nil && m.opened != nil && m.opened.inSearch.Load() }
 
 type maskKey struct{}
 
@@ -114,12 +154,20 @@ func (m *Mask) RevealFilters(params map[string][]string) (found bool) {
 				params[name][i] = m.revealConditions(text, &found)
 			} else if kind, _, _ := strings.Cut(text, ":"); name != "entity" || IsKind(kind) {
 				if params[name][i] = m.Reveal(text, &found); name == "q" && params[name][i] != text {
-					params[MaskedSearch] = []string{"true"}
+					m.noteMaskedSearch(params)
 				}
 			}
 		}
 	}
 	return found
+}
+
+// noteMaskedSearch records that q had a mask: in the parameters, and for HasMaskedSearch.
+func (m *Mask) noteMaskedSearch(params map[string][]string) {
+	params[MaskedSearch] = []string{"true"}
+	if m.opened != nil {
+		m.opened.inSearch.Store(true)
+	}
 }
 
 var (
@@ -157,9 +205,18 @@ func (m *Mask) Reveal(text string, found *bool) string {
 		if subtle.ConstantTimeCompare(m.tag(plain), data[:tagBytes]) != 1 {
 			return mask
 		}
-		if *found = true; m.opened != nil {
-			m.opened.Store(true)
-		}
+		*found = true
+		m.opened.note(string(plain))
 		return string(plain)
 	})
+}
+
+// RevealWhole returns the value of a text that is exactly one mask, or empty. For any other text, it returns the text
+// and false. With text around a mask, a user could test what the hidden value starts or ends with.
+func (m *Mask) RevealWhole(text string) (value string, isMask bool) {
+	value = m.Reveal(text, new(bool))
+	if m.Hide(value) != text {
+		return text, false
+	}
+	return value, true
 }

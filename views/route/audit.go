@@ -99,13 +99,14 @@ func (s *Server) audited(w http.ResponseWriter, r *http.Request, who access.Iden
 		w.Header().Get("Content-Type") == contentNDJSON
 	switch {
 	case exports && isTable:
-		d.Action, d.About, d.Detail = access.ActionExport, n.about[0], r.URL.RequestURI()
-		s.Audit.Note(d)
+		d.Action, d.About, d.Detail = access.ActionExport, n.about[0], s.Privacy.auditedURL(r)
+		s.Audit.Note(s.Privacy.withoutErased(r.Context(), d))
 		return
 	case action == "" || n.skip:
 		return
 	}
 	for _, d.About = range n.about {
+		d := s.Privacy.withoutErased(r.Context(), d)
 		if call := followedCallOf(r); call != nil { // each subscriber gets a copy
 			call.records = append(call.records, d)
 		} else if r.Method == http.MethodGet || action == access.ActionSearch || d.Outcome == access.Refused {

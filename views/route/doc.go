@@ -12,6 +12,7 @@
 //	idempotency.go  repeats a write's response instead of the write
 //	input.go        gives a handler the raw request; page.go has cursors
 //	mask.go         masks personal data in responses; privacy.go reveals the masks in requests
+//	old_masks.go    keeps the masks of erased values from bringing them back
 //	answer.go       adds ETags and freshness; freshness.go says why an answer is stale
 //	follow.go       asks a route for live push, once for all users with the same view
 //	table.go        writes lists as CSV or NDJSON; cells.go formats their values

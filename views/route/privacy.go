@@ -52,7 +52,7 @@ func SentParams(ctx context.Context) url.Values {
 
 // WithMaskedSearch adds personal.MaskedSearch to a request's parameters if its q had a mask, and returns them.
 func WithMaskedSearch(ctx context.Context, params url.Values) url.Values {
-	if Hides(ctx) && SentParams(ctx).Get("q") != params.Get("q") {
+	if personal.From(ctx).HasMaskedSearch() {
 		params.Set(personal.MaskedSearch, "true")
 	}
 	return params
@@ -73,9 +73,11 @@ func (s *Server) withMasks(r *http.Request) *http.Request {
 	params, lookups := SentParams(r.Context()), url.Values{}
 	for i, cursor := range params["cursor"] {
 		// Accept only masked cursors. With forged ones, a client could find the ids in a sorted list by binary search.
-		if params["cursor"][i] = s.Privacy.Mask.Reveal(cursor, new(bool)); mask.Hide(params["cursor"][i]) != cursor {
-			params["cursor"][i] = "-" // invalid for every list
+		key, isMask := s.Privacy.Mask.RevealWhole(cursor)
+		if !isMask {
+			key = "-" // invalid for every list
 		}
+		params["cursor"][i] = key
 	}
 	// Responses show the ids of orders and products, so a lookup of those would show what a mask stands for.
 	if kind, _, _ := strings.Cut(r.PathValue("kind"), ":"); personal.IsKind(kind) {

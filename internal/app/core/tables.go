@@ -33,6 +33,9 @@ func (c *Server) openTables() error {
 	c.copies = new(engine.Copies)
 	c.Tables = openTables(c.Config, c.Deps, c.Admin, c.copies)
 	c.Routes.Catalogue, c.Routes.Metrics, c.Routes.Orders = c.Catalogue, c.Tables.Metrics, c.Tables.Orders
+	if p := c.Routes.Privacy; p != nil {
+		p.Mask.Erasures, p.Mask.IsStored = c.Tables.Orders.Erasures, c.isStored
+	}
 	c.Questions = &questions.Routes{Server: c.Routes, Ranges: normal.NewRanges(c.Catalogue), Demo: c.DemoShop != nil,
 		Facts: c.Tables.Facts.Source, ArchivedBefore: c.Tables.Facts.ArchivedBefore,
 		DisputeLimits: c.Config.Shop.LimitsByBrand(),

@@ -52,7 +52,7 @@ func (rows Rows) Topics(p *route.Privacy, alerts live.AlertSource,
 		"assessments": live.AssessmentTopics{Source: liveAssessments{rows, p.Mask}, Others: metrics},
 	}
 	return all, &live.Private{From: p.Hides, Topics: topics, Reveal: p.Mask.RevealFilters,
-		Unnamed: route.RedactedDetail, Guesses: p.Mask.Guesses}
+		Unnamed: route.RedactedDetail, Guesses: p.Mask.Guesses, Audited: p.AuditedFilter}
 }
 
 // maskedTopics are the topics whose feeds mask their rows and keys, by the first part of their name.

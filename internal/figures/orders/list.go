@@ -278,17 +278,13 @@ func (s *Routes) orderQuery(ctx context.Context, in *orderListInput, watermark e
 // guessed value would reveal whether the guess is right.
 func (s *Routes) revealOrderQuery(ctx context.Context, q *orderlist.Query) error {
 	mask := personal.From(ctx)
-	reveal := func(text string) (plain string, isMask bool) {
-		plain = mask.Reveal(text, new(bool))
-		return plain, mask.Hide(plain) == text
-	}
 	for label, values := range q.Where {
 		for i, v := range values {
 			if v == metric.None || mask.Label(label, v) == v {
 				continue
 			}
 			var isMask bool
-			if values[i], isMask = reveal(v); !isMask {
+			if values[i], isMask = mask.RevealWhole(v); !isMask {
 				return s.NeedsPersonalData(ctx)
 			}
 		}
@@ -302,7 +298,7 @@ func orderSearch(ctx context.Context, text string) (partOfID, customer string) {
 		return text, text
 	}
 	mask, sent := personal.From(ctx), route.SentParams(ctx).Get("q")
-	if plain := mask.Reveal(sent, new(bool)); mask.Hide(plain) == sent {
+	if plain, isMask := mask.RevealWhole(sent); isMask {
 		return "", plain
 	}
 	return sent, ""

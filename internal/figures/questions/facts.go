@@ -184,9 +184,11 @@ func (s *Routes) MayAsk(ctx context.Context, schema *facts.Schema, q *facts.Quer
 // equality with masks or with (none).
 func revealCondition(mask *personal.Mask, c facts.Condition) bool {
 	for i, sent := range c.Values {
-		if c.Values[i] = mask.Reveal(sent, new(bool)); sent != metric.None && mask.Hide(c.Values[i]) != sent {
+		value, isMask := mask.RevealWhole(sent)
+		if !isMask && sent != metric.None {
 			return false
 		}
+		c.Values[i] = value
 	}
 	return c.Operator == facts.Is || c.Operator == facts.IsNot
 }
