@@ -141,7 +141,9 @@ func (a *acls) forget() {
 				client.OpDescribeConfigs, client.OpAlterConfigs)
 		}
 	}
-	a.Allow(client.TxnACL, n.In(topology.Rules)+"-writer", client.OpWrite)
+	for _, book := range []string{topology.Rules, topology.MetricBook, topology.Monitors, topology.Panels} {
+		a.Allow(client.TxnACL, n.In(book)+"-writer", client.OpWrite)
+	}
 	for _, in := range a.inputs { // the receipt shows their retention
 		a.Allow(client.TopicACL, in.Topic, client.OpDescribe, client.OpDescribeConfigs)
 	}

@@ -84,6 +84,35 @@ func canariesOnDisk(t *testing.T, folder string) map[string][]string {
 	return found
 }
 
+// canaryExcerpts quotes the text around the first canary of each field, which shows the record or row that has it.
+func canaryExcerpts(text string) string {
+	const around = 120
+	lower := []byte(text)
+	for i, c := range lower { // unlike bytes.ToLower, this keeps the positions in binary data
+		if 'A' <= c && c <= 'Z' {
+			lower[i] += 'a' - 'A'
+		}
+	}
+
+	var excerpts strings.Builder
+	for _, field := range canariesIn(text) {
+		at := max(0, bytes.Index(lower, []byte(strings.TrimPrefix(canaryOf(field), "+"))))
+		fmt.Fprintf(&excerpts, "\n  %s at byte %d: %q", field, at, text[max(0, at-around):min(len(text), at+around)])
+	}
+	return excerpts.String()
+}
+
+// describeFiles names the files that canariesOnDisk has found, and quotes their canaries. It returns "" for none.
+func describeFiles(t *testing.T, folder string, found map[string][]string) string {
+	t.Helper()
+	var text strings.Builder
+	for _, path := range slices.Sorted(maps.Keys(found)) {
+		raw, _ := os.ReadFile(folder + path) // it may be gone by now
+		fmt.Fprintf(&text, "\n%s has %v%s", path, found[path], canaryExcerpts(decodedFile(t, path, raw)))
+	}
+	return text.String()
+}
+
 // fieldsFoundIn returns the fields that were found in any place whose name contains text.
 func fieldsFoundIn(found map[string][]string, text string) (fields []string) {
 	for place, here := range found {
@@ -135,9 +164,9 @@ func TestNoCanarySurvivesAnErasure(t *testing.T) {
 		}
 		return fmt.Sprint(all...)
 	}
-	inAnswers := func() map[string][]string {
+	inAnswers := func(answers map[string]string) map[string][]string {
 		found := map[string][]string{}
-		for request, answer := range up.everyAnswer("") {
+		for request, answer := range answers {
 			// A response may echo a canary from its request, so ignore those.
 			if fields := canariesIn(answer); len(fields) > 0 && len(canariesIn(request)) == 0 {
 				found[request] = fields
@@ -156,7 +185,8 @@ func TestNoCanarySurvivesAnErasure(t *testing.T) {
 	}
 	importOrder("")
 	before, onDisk, everyField := totals(), canariesOnDisk(t, folder), slices.Sorted(maps.Keys(canaries))
-	for place, found := range map[string][]string{"the answers": fieldsFoundIn(inAnswers(), ""),
+	answered := inAnswers(up.everyAnswer(""))
+	for place, found := range map[string][]string{"the answers": fieldsFoundIn(answered, ""),
 		"the broker's logs": fieldsFoundIn(onDisk, ".dat"), "LevelDB's tables": fieldsFoundIn(onDisk, ".ldb")} {
 		found = slices.DeleteFunc(found, func(field string) bool { return transientCanaries[field] != "" })
 		if !slices.Equal(found, everyField) {
@@ -170,6 +200,7 @@ func TestNoCanarySurvivesAnErasure(t *testing.T) {
 	if err := json.Unmarshal([]byte(printed), &receipt); err != nil || len(canariesIn(printed)) > 0 {
 		t.Fatalf("%v\n%s", err, printed)
 	}
+	t.Logf("the receipt, which says what the erasure left:\n%s", printed)
 	for _, topic := range []string{topology.Orders, topology.Payments, topology.Accounts} {
 		if !slices.ContainsFunc(receipt.Changed, func(c forget.Changed) bool { return c.Topic == topic }) {
 			t.Errorf("the receipt doesn't name topic %s:\n%s", topic, printed)
@@ -189,13 +220,11 @@ func TestNoCanarySurvivesAnErasure(t *testing.T) {
 		maps.DeleteFunc(left, func(path string, _ []string) bool {
 			return strings.Contains(path, "MANIFEST") && strings.Contains(printed, "MANIFEST")
 		})
-		if len(left) > 0 {
-			return fmt.Sprint(left)
-		}
-		return ""
+		return describeFiles(t, folder, left)
 	})
-	if left := inAnswers(); len(left) > 0 {
-		t.Errorf("responses still contain canaries: %v", left)
+	answers := up.everyAnswer("")
+	for request := range inAnswers(answers) {
+		t.Errorf("the response to %s still has canaries:%s", request, canaryExcerpts(answers[request]))
 	}
 	if after := totals(); after != before {
 		t.Errorf("totals changed from %s to %s", before, after)
@@ -217,6 +246,6 @@ func TestNoCanarySurvivesAnErasure(t *testing.T) {
 	}
 	up.stop()
 	if left := canariesOnDisk(t, folder); len(left) > 0 {
-		t.Errorf("after a restart, canaries are on disk: %v", left)
+		t.Errorf("after a restart, canaries are on disk:%s", describeFiles(t, folder, left))
 	}
 }

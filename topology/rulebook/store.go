@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"math/rand/v2"
 	"reflect"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -168,6 +169,7 @@ type Change struct {
 	Next    Document // versions, authors and times in it do not count: they follow from what was before
 	Author  string
 	Comment string
+	Forget  []string // ids to drop from Document.Removed; such a definition starts at version 1 if it comes back
 }
 
 // Write puts a document in force as the next revision. It gives a *ConflictError if the change was not made on the newest book. Only
@@ -321,6 +323,8 @@ func (s *Store) now() time.Time {
 func (s *Store) following(before Book, c Change) Book {
 	b := Book{Revision: before.Revision + 1, At: s.now(), Author: c.Author, Comment: event.MaskCardNumbers(c.Comment)}
 	b.Document = Succeed(before.Document, c.Next, c.Author, b.At)
+	b.Document.Removed = slices.DeleteFunc(b.Document.Removed,
+		func(gone Removed) bool { return slices.Contains(c.Forget, gone.ID) })
 	return b
 }
 

@@ -69,13 +69,14 @@ func ownedBy(r *erasure.Request) func(entity string) bool {
 			if kind == "email" && strings.Contains(value, "@") { // a shop's own email_hash, which lists have as a hash
 				own["email:"+event.HashEmail(value)] = true
 			}
-			if erasure.IsHandle(kind) {
+			if erasure.IsHandle(kind) || kind == "customer" { // a mask may have been listed as a customer
 				own[kind+":"+rule.EntityID(value)] = true
 			}
 		}
 	}
 	return func(entity string) bool {
 		text, isText := strings.CutPrefix(entity, "text:")
-		return own[entity] || isText && (r.Value(text) != text || search.IsIn([]byte(text)))
+		isTrace := text != r.Customer && r.Value(text) != text // a short id needs more context than that
+		return own[entity] || isText && (isTrace || search.IsIn([]byte(text)))
 	}
 }

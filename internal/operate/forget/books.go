@@ -65,6 +65,7 @@ func amend(ctx context.Context, store *rulebook.Store, r *erasure.Request, withL
 	}
 	search := r.Search()
 	earlier := newRedactor(search, &book.Document)
+	dropErr := dropRemoved(ctx, store, book, earlier, out) // earlier ACLs may not allow it, but they allow the rest
 	revisions, err := store.Amend(ctx, func(b *rulebook.Book) bool {
 		comment := b.Comment
 		b.Comment = search.Without(comment)
@@ -73,6 +74,27 @@ func amend(ctx context.Context, store *rulebook.Store, r *erasure.Request, withL
 	})
 	if revisions > 0 && err == nil {
 		out.Changed = append(out.Changed, Changed{store.Topic, revisions, "earlier revisions changed"})
+	}
+	return errors.Join(dropErr, err)
+}
+
+// dropRemoved writes a new revision with the same definitions, if the newest one remembers a deleted definition that
+// was named after the customer.
+func dropRemoved(ctx context.Context, store *rulebook.Store, newest rulebook.Book, r *redactor, out *Receipt) error {
+	var ids []string
+	for _, gone := range newest.Document.Removed {
+		if r.isNamedAfter(gone) {
+			ids = append(ids, gone.ID)
+		}
+	}
+	if len(ids) == 0 {
+		return nil
+	}
+
+	_, err := store.Write(ctx, rulebook.Change{On: newest.Revision, Next: newest.Document, Forget: ids,
+		Author: r.search.By, Comment: "removed an erased customer from the names of deleted definitions"})
+	if err == nil {
+		out.Changed = append(out.Changed, Changed{store.Topic, len(ids), "names of deleted definitions removed"})
 	}
 	return err
 }

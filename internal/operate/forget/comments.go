@@ -51,11 +51,20 @@ func (e *eraser) reportComments(ctx context.Context, r *erasure.Request, out *Re
 // incidentTexts matches the members of a stored incident that can quote a monitor's title.
 var incidentTexts = regexp.MustCompile(`("(?:title|summary)":)(` + jsonString.String() + `)`)
 
+// endedTexts also matches the monitor's id. An open incident keeps that, because its monitor is still in use.
+var endedTexts = regexp.MustCompile(`("(?:title|summary|monitor)":)(` + jsonString.String() + `)`)
+
 // withoutTitles returns an incident's record without the customer, or nil if it doesn't mention them.
 func withoutTitles(search *erasure.Search, record *kgo.Record) *kgo.Record {
-	value := incidentTexts.ReplaceAllFunc(record.Value, func(member []byte) []byte {
+	texts := incidentTexts
+	var stored struct{ Incident incidents.Incident }
+	if json.Unmarshal(record.Value, &stored) == nil && stored.Incident.EndedAt != nil {
+		texts = endedTexts
+	}
+
+	value := texts.ReplaceAllFunc(record.Value, func(member []byte) []byte {
 		var text string
-		parts := incidentTexts.FindSubmatch(member)
+		parts := texts.FindSubmatch(member)
 		if json.Unmarshal(parts[2], &text) != nil || search.Without(text) == text {
 			return member
 		}

@@ -19,6 +19,7 @@
 //	books.go       cleans rule lists and reports definitions that mention the customer
 //	revisions.go   removes the customer from the definitions of earlier revisions
 //	lists.go       deletes the customer's entries from the stored lists
+//	misfiled.go    finds the list entries that have the customer's values under another kind
 //	comments.go    cleans marks and incidents, and reports comments in which the id may be an ordinary word or number
 //	sources.go     anonymizes the source topics of `weir up`, and reports the others
 //	files.go       deletes the requests and makes `weir up` purge its files

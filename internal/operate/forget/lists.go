@@ -18,7 +18,11 @@ const tombstoneAge = 5 * time.Second
 // lists deletes the customer's entries from the stored lists, unless they are to be kept.
 func (j *job) lists(ctx context.Context, topic string) error {
 	store := lists.NewStore(j.cfg.Kafka, j.cfg.ListsTopic(), j.requests.log)
-	done, err := store.Erase(ctx, j.request, j.options.KeepLists)
+	var done lists.Erased
+	r, err := j.withMisfiled(ctx)
+	if err == nil {
+		done, err = store.Erase(ctx, r, j.options.KeepLists)
+	}
 	if isDenied(err) {
 		j.out.Elsewhere = append(j.out.Elsewhere, Left{Where: topic, Why: "couldn't be checked or changed", How: addACLs})
 		return nil

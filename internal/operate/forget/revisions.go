@@ -85,7 +85,15 @@ func (r *redactor) redact(d *rulebook.Document, withLists bool) (isChanged bool)
 			}
 		}
 	}
-	return isChanged
+	removed := len(d.Removed)
+	d.Removed = slices.DeleteFunc(d.Removed, r.isNamedAfter)
+	return isChanged || len(d.Removed) < removed
+}
+
+// isNamedAfter reports whether the id of a deleted definition has the customer's id, or one of their values.
+func (r *redactor) isNamedAfter(gone rulebook.Removed) bool {
+	name := gone.ID[strings.LastIndexAny(gone.ID, ": ")+1:] // as in "board:vip" or "model risk"
+	return r.text(name) != name
 }
 
 // definition returns an earlier definition without the customer. It keeps the lines that are still in use, so that

@@ -39,7 +39,7 @@ var stores = []store{
 		views/assessments.Service views/assessments.store views/decide.Recent views/books.Follower
 		views/deadletter.Reader views/incidents.book views/incidents.Service views/labels.decided topology/compacted
 		views/queue.Service views/queue.trusted views/query.Catalogue views/prom.server views/webhook.mirror
-		views/queue.packed views/queue.archive views/queue.offer
+		views/queue.packed views/queue.archive views/queue.offer views/queue.confirmed
 		views/live.alertFeed views/live.metricFeed views/live.orderFeed views/live.responses views/learning.results
 		views/query.Kept views/query.Trail internal/figures/questions.factsTrail
 		views.Facts internal/figures/facts/store views/verdict/push.alerted views/verdict/push.Recorder
@@ -53,7 +53,7 @@ var stores = []store{
 		internal/figures/facts/scan.Cache internal/figures/facts/firstpage.Cache
 		views.feeds views.LinkFeed internal/figures/questions.queryCache views/assessments.unstored views/checkout.Service
 		views/deadletter.writing views/labels.Service views/live.cork views/live.pushes
-		internal/operate/tail.windows`},
+		internal/operate/tail.windows views/personal.opened`},
 	{fate: impersonal,
 		files: `topology/statefile internal/files/connect/command.go cmd/weir/access.go
 		internal/app/core/keys.go internal/app/node/protections.go internal/app/env/locate.go
