@@ -66,6 +66,7 @@ func TestDefinitionsAreAcceptedInEveryStyleOfYAML(t *testing.T) {
 			"{" + asJSON + "}",
 			`{"` + kind.key + `": "mine", ` + asJSON + "}",
 			"{" + kind.list + ": [{" + kind.key + ": mine, " + flow + "}]}",
+			kind.list + ":\n  - {" + kind.key + ": mine, " + flow + "}\n",
 			"---\n" + block + "\n",
 			"  " + strings.ReplaceAll(block, "\n", "\n  "),
 			`"` + kind.key + `": mine` + "\n" + block,

@@ -64,6 +64,7 @@ func (top topLevel) withFirst(pair string) string {
 		return indent + pair + "\n" + top.text
 	}
 	lines := strings.Split(top.text, "\n")
-	lines[top.line] = strings.Replace(lines[top.line], "{", "{"+pair+",\n"+indent+" ", 1)
+	at := min(top.line, len(lines)-1) // the parser also counts a lone carriage return as the end of a line
+	lines[at] = strings.Replace(lines[at], "{", "{"+pair+",\n"+indent+" ", 1)
 	return strings.Join(lines, "\n")
 }
