@@ -96,7 +96,8 @@ type Broker struct {
 	unlock  func()
 	journal *journal // nil: writes aren't synced
 	intent  *intent
-	room    *room // nil: without a folder
+	txns    *txnLog // nil: without a folder
+	room    *room   // nil: without a folder
 	tidier  *tidier
 	joins   *joins
 	once    sync.Once
@@ -104,6 +105,23 @@ type Broker struct {
 }
 
 const never = 100 * 365 * 24 * time.Hour
+
+// brokerConfigs returns the broker settings that every start applies.
+func (c Config) brokerConfigs(stateLogBytes string) map[string]string {
+	return map[string]string{
+		EmbeddedConfig:        "true",
+		"log.retention.ms":    strconv.FormatInt(c.Retention.Milliseconds(), 10),
+		"log.retention.bytes": strconv.FormatInt(c.RetentionBytes, 10),
+		"log.segment.bytes":   strconv.FormatInt(c.SegmentBytes, 10),
+		// kfake's own cleaner removes the committed row under an open transaction that then aborts, and keeps markers for
+		// ever; its own retention may empty a log, which then starts again at offset 0. The tidier does both.
+		"log.cleaner.backoff.ms": strconv.FormatInt(never.Milliseconds(), 10),
+		// A folder that was not served for a month must not have lost its groups' positions: they belong to their tables.
+		"offsets.retention.minutes":      strconv.Itoa(5 * 365 * 24 * 60),
+		"transactional.id.expiration.ms": strconv.FormatInt((24 * 24 * time.Hour).Milliseconds(), 10),
+		compactStateConfig:               stateLogBytes,
+	}
+}
 
 // Start opens the data folder, recovers it, and serves.
 func Start(cfg Config) (_ *Broker, err error) {
@@ -127,22 +145,10 @@ func Start(cfg Config) (_ *Broker, err error) {
 		kfake.NumBrokers(1),
 		kfake.DefaultNumPartitions(cfg.Partitions),
 		kfake.WithLogger(b.log),
-		kfake.GroupMinSessionTimeout(time.Second),
-		kfake.GroupMaxSessionTimeout(30 * time.Minute), // as in Kafka
-		kfake.ClusterID(newClusterID()),                // a folder's own id wins
-		kfake.BrokerConfigs(map[string]string{
-			EmbeddedConfig:        "true",
-			"log.retention.ms":    strconv.FormatInt(cfg.Retention.Milliseconds(), 10),
-			"log.retention.bytes": strconv.FormatInt(cfg.RetentionBytes, 10),
-			"log.segment.bytes":   strconv.FormatInt(cfg.SegmentBytes, 10),
-			// kfake's own cleaner removes the committed row under an open transaction that then aborts, and keeps markers for
-			// ever; its own retention may empty a log, which then starts again at offset 0. The tidier does both.
-			"log.cleaner.backoff.ms": strconv.FormatInt(never.Milliseconds(), 10),
-			// A folder that was not served for a month must not have lost its groups' positions: they belong to their tables.
-			"offsets.retention.minutes":      strconv.Itoa(5 * 365 * 24 * 60),
-			"transactional.id.expiration.ms": strconv.FormatInt((24 * 24 * time.Hour).Milliseconds(), 10),
-			compactStateConfig:               state.config(),
-		}),
+		kfake.GroupMinSessionTimeout(minSession),
+		kfake.GroupMaxSessionTimeout(maxSession),
+		kfake.ClusterID(newClusterID()), // a folder's own id wins
+		kfake.BrokerConfigs(cfg.brokerConfigs(state.config())),
 	}
 	if cfg.DataDir != "" {
 		opts = append(opts, kfake.DataDir(cfg.DataDir))
@@ -166,10 +172,16 @@ func Start(cfg Config) (_ *Broker, err error) {
 			return nil, fmt.Errorf("broker: %w", err)
 		}
 	}
-	watchEpochs(h, b.log)
+	epochs := watchEpochs(h, b.log)
+	limitPartitions(h, cfg.Partitions)
+	refuseBadJoins(h) // before the handlers that watch members
 	if b.intent != nil {
 		b.room.watch(h) // first: it makes room for the others
-		b.intent.watch(h)
+		b.intent.watch(h, epochs)
+		if b.txns, err = openTxnLog(cfg.DataDir, h, b.journal, epochs, b.intent); err != nil {
+			return nil, fmt.Errorf("broker: %w", err)
+		}
+		b.log.onTimeout = b.txns.beforeTimeout
 		keepStarts(h, b.journal, cfg.DataDir, cfg.Logger)
 		state.watch(h)
 		recordDeletedGroups(h, cfg.DataDir)
@@ -180,6 +192,10 @@ func Start(cfg Config) (_ *Broker, err error) {
 	announceTopics(h)
 	hideAborted(h)
 	watchRebalances(h)
+	ln.gate.cluster, ln.gate.transactions = b.cluster, b.txns
+	if ln.gate.decompressor, err = newDecompressor(); err != nil {
+		return nil, fmt.Errorf("broker: %w", err)
+	}
 	ln.open() // no client is served before the watch is on
 	if b.tidier, err = startTidier(cfg, h, state, b.journal, b.Dial); err != nil {
 		return nil, fmt.Errorf("broker: %w", err)
@@ -234,8 +250,8 @@ func (b *Broker) KeepUnread(groups ...string) {
 	}
 }
 
-// Close stops serving. What is open then is as after a kill: the next start aborts open transactions, and members of
-// groups join anew.
+// Close stops serving. What is open then is as after a kill: the next start resumes the transactions of other programs
+// and aborts those of this process, and members of groups join anew.
 func (b *Broker) Close() error {
 	b.once.Do(func() {
 		b.joins.stop()
@@ -261,6 +277,7 @@ func (b *Broker) release() {
 	if b.intent != nil {
 		b.intent.close()
 	}
+	b.txns.close()
 	if b.journal != nil {
 		b.journal.file.Close() // each write was synced, so the error doesn't matter
 	}

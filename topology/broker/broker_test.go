@@ -8,7 +8,6 @@ import (
 	"log/slog"
 	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -266,56 +265,6 @@ func TestFailedStartFreesPortAndFolder(t *testing.T) {
 		t.Fatal(err)
 	}
 	start(t, Config{Listen: addr, DataDir: dir})
-}
-
-// kcat is librdkafka: the other implementation of the protocol that shops use most beside Java.
-func TestKcatCanProduceAndConsume(t *testing.T) {
-	tier.Integration(t)
-	kcat, err := exec.LookPath("kcat")
-	if err != nil {
-		skipLoudly(t, "kcat is not installed, so the broker was not tried with librdkafka; get it: apt-get install kcat")
-	}
-	b := start(t, Config{DataDir: t.TempDir()})
-	create(t, client(t, b.Addr()), "orders", 4, nil)
-	produce := exec.CommandContext(t.Context(), kcat, "-b", b.Addr(), "-t", "orders", "-P", "-K", "|",
-		"-X", "partitioner=murmur2_random", "-X", "compression.codec=lz4", "-X", "enable.idempotence=true")
-	var in strings.Builder
-	for i := range 500 {
-		fmt.Fprintf(&in, "o-%d|{\"n\":%d}\n", i, i)
-	}
-	produce.Stdin = strings.NewReader(in.String())
-	if out, err := produce.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
-	franz := kgo.StickyKeyPartitioner(nil).ForTopic("orders")
-	n := 0
-	for p, rs := range readAll(t, b.Addr(), "orders") {
-		for _, r := range rs {
-			n++
-			if want := franz.Partition(&kgo.Record{Key: r.Key}, 4); want != int(p) {
-				t.Errorf("key %s is in partition %d, Java would put it in %d", r.Key, p, want)
-			}
-		}
-	}
-	if n != 500 {
-		t.Errorf("%d records, kcat wrote 500", n)
-	}
-	out, err := exec.CommandContext(t.Context(), kcat, "-b", b.Addr(), "-G", "readers", "-e", "-q", "-X", "auto.offset.reset=earliest", "-f", "%k\n", "orders").Output()
-	if err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
-	if lines := strings.Count(string(out), "\n"); lines != 500 {
-		t.Errorf("kcat read %d records in a group, there are 500", lines)
-	}
-}
-
-// skipLoudly skips a test for want of a program. Where everything is to run (CI=true) that is a failure.
-func skipLoudly(t *testing.T, why string) {
-	t.Helper()
-	if os.Getenv("CI") == "true" {
-		t.Fatal(why)
-	}
-	t.Skip("SKIPPED: " + why)
 }
 
 // A full disk takes no records, but the ends of transactions that are open.

@@ -8,10 +8,13 @@ import (
 	"log/slog"
 	"net"
 	"os"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -20,7 +23,7 @@ import (
 const (
 	maxConnections = 1000
 	maxRequest     = 100 << 20 // same as Kafka's socket.request.max.bytes
-	smallRequest   = 64 << 10  // larger requests are fully received before kfake allocates for them
+	smallRequest   = 64 << 10  // larger requests count towards maxReceiving, and are decoded one at a time
 	maxReceiving   = 128 << 20 // total size of large requests being received on all connections
 
 	idleTimeout    = 10 * time.Minute // same as Kafka's connections.max.idle.ms
@@ -33,12 +36,21 @@ type gate struct {
 	log       *slog.Logger
 	conns     atomic.Int64
 	receiving atomic.Int64
+	unpacking sync.Mutex // held while a request or a batch may take many times its own size in memory
+
+	// These are set before the listener opens.
+	cluster      *kfake.Cluster
+	transactions *txnLog // nil without a data folder
+	decompressor kgo.Decompressor
 
 	mu   sync.Mutex
 	last time.Time
 }
 
 func (g *gate) refused(err error, from net.Addr) {
+	if errors.Is(err, net.ErrClosed) {
+		return // the broker or the connection is shutting down
+	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if time.Since(g.last) < warnEvery {
@@ -59,48 +71,83 @@ func (g *gate) admit(conn net.Conn) (net.Conn, bool) {
 	return &guarded{Conn: conn, gate: g}, true
 }
 
-// guarded is a connection that passes valid Kafka requests through and fails on anything else. Only one goroutine may
-// read from it.
+// guarded is a connection from another program. It passes on only requests that kfake can handle, and corrects the
+// responses. One goroutine may read from it, and one may write.
 type guarded struct {
 	net.Conn
 	gate   *gate
 	closed sync.Once
 
-	ready []byte // received but not yet passed on
-	taken int64  // this connection's share of gate.receiving
-	left  int    // bytes of the current request not yet received
+	ready []byte       // the part of the current request that kfake hasn't read yet
+	taken atomic.Int64 // this connection's share of gate.receiving
+
+	mu      sync.Mutex
+	pending []exchange // kfake answers in order, and reads at most two requests ahead
+}
+
+// exchange is what the response to a request needs before the client gets it.
+type exchange struct {
+	transactionalID string // of the producer whose state must be on the disk
+	amendment
 }
 
 func (c *guarded) Close() error {
 	c.closed.Do(func() { c.gate.conns.Add(-1) })
+	c.release()
 	return c.Conn.Close()
 }
 
 // Read implements net.Conn.
 func (c *guarded) Read(p []byte) (int, error) {
-	if len(c.ready) == 0 && c.left == 0 {
+	if len(c.ready) == 0 {
 		if err := c.next(); err != nil {
+			c.release()
 			return 0, err
 		}
 	}
-	if len(c.ready) > 0 {
-		n := copy(p, c.ready)
-		if c.ready = c.ready[n:]; len(c.ready) == 0 {
-			c.release()
-		}
-		return n, nil
+	n := copy(p, c.ready)
+	c.ready = c.ready[n:]
+	if len(c.ready) == 0 {
+		c.ready = nil
+		c.release()
 	}
-	n, err := c.Conn.Read(p[:min(len(p), c.left)])
-	c.left -= n
-	return n, err
+	return n, nil
 }
 
-func (c *guarded) release() {
-	c.gate.receiving.Add(-c.taken)
-	c.ready, c.taken = nil, 0
+func (c *guarded) release() { c.gate.receiving.Add(-c.taken.Swap(0)) }
+
+// Write implements net.Conn. kfake writes each response with one call.
+func (c *guarded) Write(response []byte) (int, error) {
+	current, err := c.takePending()
+	if current.transactionalID != "" {
+		err = c.gate.transactions.save(current.transactionalID)
+	}
+	amended := response
+	if err == nil {
+		amended, err = current.apply(response)
+	}
+	if err != nil {
+		c.gate.refused(err, c.RemoteAddr())
+		return 0, err
+	}
+	if _, err := c.Conn.Write(amended); err != nil {
+		return 0, err
+	}
+	return len(response), nil
 }
 
-// next waits for the next request and validates its size and type.
+func (c *guarded) takePending() (exchange, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if len(c.pending) == 0 {
+		return exchange{}, errors.New("a request was answered twice")
+	}
+	first := c.pending[0]
+	c.pending = slices.Delete(c.pending, 0, 1)
+	return first, nil
+}
+
+// next waits for the next request, and checks it.
 func (c *guarded) next() error {
 	head := make([]byte, 8)
 	if err := c.SetReadDeadline(time.Now().Add(idleTimeout)); err != nil {
@@ -112,53 +159,82 @@ func (c *guarded) next() error {
 	if err := c.SetReadDeadline(time.Now().Add(receiveTimeout)); err != nil {
 		return err
 	}
-	_, err := io.ReadFull(c.Conn, head[1:])
+
+	frame, err := c.receive(head)
 	if err == nil {
-		err = checkHead(head)
+		c.ready, err = c.check(frame)
 	}
-	if err == nil {
-		c.ready, c.left = head, int(binary.BigEndian.Uint32(head))-4
-		if c.left > smallRequest {
-			err = c.receive()
-		}
-	}
-	if err != nil && !errors.Is(err, io.ErrUnexpectedEOF) && !errors.Is(err, net.ErrClosed) {
+	if err != nil && !errors.Is(err, io.ErrUnexpectedEOF) && !errors.Is(err, io.EOF) {
 		c.gate.refused(err, c.RemoteAddr())
 	}
 	return err
 }
 
+// check returns the frame that kfake gets in place of the client's, and notes what its response will need.
+func (c *guarded) check(frame []byte) ([]byte, error) {
+	req, header, err := c.gate.decode(frame)
+	if err != nil {
+		return nil, err
+	}
+
+	amend := c.gate.review(req)
+	if amend.isRewritten {
+		frame = withSize(req.AppendTo(slices.Clone(header)))
+	}
+	if produce, ok := req.(*kmsg.ProduceRequest); ok && produce.Acks == 0 {
+		return frame, nil // it gets no response
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.pending = append(c.pending, exchange{transactionalID(req), amend})
+	return frame, nil
+}
+
+// withSize fills in the first four bytes of a frame.
+func withSize(frame []byte) []byte {
+	binary.BigEndian.PutUint32(frame, uint32(len(frame)-4))
+	return frame
+}
+
 var errNotKafka = errors.New("not a Kafka request; is another program connecting to this port?")
 
 func checkHead(head []byte) error {
-	size, kind := binary.BigEndian.Uint32(head), int16(binary.BigEndian.Uint16(head[4:]))
-	if size < 8 || kmsg.RequestForKey(kind) == nil {
+	size, kind := binary.BigEndian.Uint32(head), kmsg.Key(binary.BigEndian.Uint16(head[4:]))
+	if size < 8 || kind.Request() == nil {
 		return errNotKafka
 	}
-	if size > maxRequest {
-		return fmt.Errorf("request of %d MiB exceeds the limit of %d MiB", size>>20, maxRequest>>20)
+	if limit := sizeLimit(kind); size > limit {
+		return fmt.Errorf("%s request of %d bytes exceeds the limit of %d MiB", kind.Name(), size, limit>>20)
 	}
 	return nil
 }
 
-// receive buffers a whole request. It allocates as data arrives instead of trusting the declared size.
-func (c *guarded) receive() error {
-	for c.left > 0 {
-		n := min(c.left, max(len(c.ready), smallRequest)) // double the buffer each time
-		if c.taken += int64(n); c.gate.receiving.Add(int64(n)) > maxReceiving {
-			c.release()
-			return fmt.Errorf("concurrent requests exceed %d MiB in total", maxReceiving>>20)
-		}
-		at := len(c.ready)
-		c.ready = append(c.ready, make([]byte, n)...)
-		if _, err := io.ReadFull(c.Conn, c.ready[at:]); err != nil {
-			c.release()
-			if errors.Is(err, os.ErrDeadlineExceeded) {
-				err = fmt.Errorf("request took longer than %v to arrive", receiveTimeout)
-			}
-			return err
-		}
-		c.left -= n
+// receive reads the rest of a request, given its first byte at the start of head. It allocates as data arrives instead
+// of trusting the declared size.
+func (c *guarded) receive(head []byte) ([]byte, error) {
+	if _, err := io.ReadFull(c.Conn, head[1:]); err != nil {
+		return nil, err
 	}
-	return nil
+	if err := checkHead(head); err != nil {
+		return nil, err
+	}
+
+	frame, size := head, 4+int(binary.BigEndian.Uint32(head))
+	for len(frame) < size {
+		at := len(frame)
+		n := min(size-at, max(at, smallRequest)) // double the buffer each time
+		if size > smallRequest {
+			c.taken.Add(int64(n))
+			if c.gate.receiving.Add(int64(n)) > maxReceiving {
+				return nil, fmt.Errorf("concurrent requests exceed %d MiB in total", maxReceiving>>20)
+			}
+		}
+		frame = append(frame, make([]byte, n)...)
+		if _, err := io.ReadFull(c.Conn, frame[at:]); errors.Is(err, os.ErrDeadlineExceeded) {
+			return nil, fmt.Errorf("request took longer than %v to arrive", receiveTimeout)
+		} else if err != nil {
+			return nil, err
+		}
+	}
+	return frame, nil
 }

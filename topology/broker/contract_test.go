@@ -3,6 +3,9 @@ package broker
 import (
 	"context"
 	"errors"
+	"io"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -82,8 +85,29 @@ func (c *contract) createTopic(name string, partitions int32) [16]byte {
 
 // crash continues with a new embedded broker, on the folder as a kill would leave it.
 func (c *contract) crash() {
-	c.embedded = start(c.T, Config{DataDir: copyFolder(c.T, c.embedded.cfg.DataDir), SyncWrites: true})
+	c.startOn(c.folder())
+}
+
+// folder returns what a kill would leave at this moment.
+func (c *contract) folder() string { return copyIdleFolder(c.T, c.embedded) }
+
+func (c *contract) startOn(dir string) {
+	c.embedded = start(c.T, Config{DataDir: dir, SyncWrites: true})
 	c.connect(c.embedded.Addr())
+}
+
+// restore continues with a new embedded broker, on a backup of this moment.
+func (c *contract) restore() {
+	dir := c.TempDir()
+	err := c.embedded.Snapshot(c.ctx, func(name string, _ int64, content io.Reader) error {
+		path := filepath.Join(dir, name)
+		data, err := io.ReadAll(content)
+		return errors.Join(err, os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, data, 0o600))
+	})
+	if err != nil {
+		c.Fatal(err)
+	}
+	c.startOn(dir)
 }
 
 func (c *contract) await(what string, done func() bool) {

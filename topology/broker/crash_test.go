@@ -63,6 +63,7 @@ func (c *child) kill() {
 type entrance struct {
 	addr string
 	to   atomic.Pointer[string] // nil: no broker
+	open sync.Map               // of the clients' connections
 }
 
 func openEntrance(t *testing.T) *entrance {
@@ -90,6 +91,14 @@ func (e *entrance) lead(to string) {
 	e.to.Store(&to)
 }
 
+// shut closes all connections, so that clients hear nothing more from the broker.
+func (e *entrance) shut() {
+	e.lead("")
+	for conn := range e.open.Range {
+		conn.(net.Conn).Close()
+	}
+}
+
 func (e *entrance) start(t *testing.T, cfg Config) *Broker {
 	t.Helper()
 	cfg.Advertise = e.addr
@@ -100,6 +109,8 @@ func (e *entrance) start(t *testing.T, cfg Config) *Broker {
 
 func (e *entrance) pass(outside net.Conn) {
 	defer outside.Close()
+	e.open.Store(outside, true)
+	defer e.open.Delete(outside)
 	to := e.to.Load()
 	if to == nil {
 		return

@@ -2,7 +2,6 @@ package broker
 
 import (
 	"encoding/binary"
-	"encoding/hex"
 	"encoding/json"
 	"fmt"
 	"hash/crc32"
@@ -14,6 +13,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -49,15 +49,14 @@ type stagedOffsets struct {
 
 type stagedKey struct {
 	group     string
-	topic     string // or, where the client speaks of topic ids, empty
-	id        string
+	topic     string
 	partition int32
 }
 
 type stagedOffset struct {
 	Group     string  `json:"group"`
 	Topic     string  `json:"topic,omitempty"`
-	TopicID   string  `json:"topic_id,omitempty"` // hex
+	TopicID   string  `json:"topic_id,omitempty"` // hex; earlier versions wrote it instead of Topic
 	Partition int32   `json:"partition"`
 	Offset    int64   `json:"offset"`
 	Epoch     int32   `json:"epoch"`
@@ -90,7 +89,7 @@ func openIntent(dir string, j *journal, log *slog.Logger) (*intent, error) {
 func (in *intent) close() { in.f.Close() }
 
 // watch sees the requests that matter before kfake handles them.
-func (in *intent) watch(h *handlers) {
+func (in *intent) watch(h *handlers, e *epochs) {
 	see := func(key kmsg.Key, f func(kmsg.Request) error) {
 		h.add(key, func(req kmsg.Request) (kmsg.Response, error) {
 			in.mu.Lock()
@@ -102,8 +101,13 @@ func (in *intent) watch(h *handlers) {
 			return nil, nil
 		})
 	}
-	see(kmsg.EndTxn, in.end)
-	see(kmsg.TxnOffsetCommit, in.stage)
+	see(kmsg.EndTxn, func(req kmsg.Request) error {
+		if req.(*kmsg.EndTxnRequest).Commit && !e.isEnding {
+			return nil // a retry, or a commit that kfake refuses: recovery must not carry it out
+		}
+		return in.end(req)
+	})
+	see(kmsg.TxnOffsetCommit, func(req kmsg.Request) error { return in.stage(h.cluster, req) })
 	see(kmsg.InitProducerID, func(req kmsg.Request) error {
 		if id := req.(*kmsg.InitProducerIDRequest).TransactionalID; id != nil {
 			maps.DeleteFunc(in.staged, func(_ producerEpoch, s *stagedOffsets) bool { return s.txn == *id }) // its transaction is aborted
@@ -116,7 +120,7 @@ func (in *intent) watch(h *handlers) {
 	}
 }
 
-func (in *intent) stage(req kmsg.Request) error {
+func (in *intent) stage(cluster *kfake.Cluster, req kmsg.Request) error {
 	r := req.(*kmsg.TxnOffsetCommitRequest)
 	by := producerEpoch{r.ProducerID, r.ProducerEpoch}
 	staged := in.staged[by]
@@ -127,14 +131,27 @@ func (in *intent) stage(req kmsg.Request) error {
 	for _, t := range r.Topics {
 		o := stagedOffset{Group: r.Group, Topic: t.Topic}
 		if t.TopicID != [16]byte{} {
-			o.TopicID = hex.EncodeToString(t.TopicID[:])
+			known := cluster.TopicIDInfo(t.TopicID)
+			if known == nil {
+				continue // kfake refuses it
+			}
+			o.Topic = known.Topic
 		}
 		for _, p := range t.Partitions {
 			o.Partition, o.Offset, o.Epoch, o.Metadata = p.Partition, p.Offset, p.LeaderEpoch, p.Metadata
-			staged.byID[stagedKey{o.Group, o.Topic, o.TopicID, o.Partition}] = o
+			staged.byID[stagedKey{o.Group, o.Topic, o.Partition}] = o
 		}
 	}
 	return in.clear()
+}
+
+// resume restores the positions of a transaction that was open before the start.
+func (in *intent) resume(s *txnState) {
+	staged := &stagedOffsets{txn: s.Name, byID: map[stagedKey]stagedOffset{}}
+	for _, o := range s.Open.Offsets {
+		staged.byID[stagedKey{o.Group, o.Topic, o.Partition}] = o
+	}
+	in.staged[s.producerEpoch()] = staged
 }
 
 func (in *intent) end(req kmsg.Request) error {

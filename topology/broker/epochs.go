@@ -27,10 +27,13 @@ type epochs struct {
 
 	replaced map[string]producerEpoch       // by transactional id: the producer that the latest start fenced
 	rolled   map[string]*kmsg.EndTxnRequest // by transactional id: the request that used up the last epoch
+
+	// isEnding says whether kfake will end a transaction for the current EndTxn request. Later handlers may read it.
+	isEnding bool
 }
 
 // watchEpochs must come before the handler that records commits, so that a refused commit leaves no record.
-func watchEpochs(h *handlers, log *logger) {
+func watchEpochs(h *handlers, log *logger) *epochs {
 	pids := h.state("pids")
 	e := &epochs{
 		byID: private(pids, "ids"), byName: private(pids, "byTxid"), open: private(pids, "txs"),
@@ -49,7 +52,10 @@ func watchEpochs(h *handlers, log *logger) {
 	h.prepare(kmsg.EndTxn, e.beforeEnd)
 	h.cluster.Fault(kfake.Fault{
 		Keys: []kmsg.Key{kmsg.Produce}, Count: -1, When: e.hasWrongEpoch, Err: kerr.InvalidProducerEpoch,
+	}, kfake.Fault{
+		Keys: []kmsg.Key{kmsg.Produce}, Count: -1, When: e.hasWrongID, Err: kerr.InvalidProducerIDMapping,
 	})
+	return e
 }
 
 func epochOf(producer reflect.Value) producerEpoch {
@@ -102,10 +108,12 @@ func (e *epochs) checkEnd(req kmsg.Request) kmsg.Response {
 	r := req.(*kmsg.EndTxnRequest)
 	resp := r.ResponseKind().(*kmsg.EndTxnResponse)
 	first, p := e.rolled[r.TransactionalID], lookup(e.byName, r.TransactionalID)
+	e.isEnding = false
 	switch {
 	case e.isReplaced(r.TransactionalID, r.ProducerID, r.ProducerEpoch):
 		resp.ErrorCode = kerr.ProducerFenced.Code
-	case lookup(e.byID, r.ProducerID).IsValid():
+	case p.IsValid() && epochOf(p).producer == r.ProducerID:
+		e.isEnding = epochOf(p).epoch == r.ProducerEpoch && p.FieldByName("inTx").Bool()
 		return nil
 	case first != nil && first.ProducerID == r.ProducerID && first.ProducerEpoch == r.ProducerEpoch &&
 		first.Commit == r.Commit && p.IsValid() && epochOf(p).epoch == 0:
@@ -130,16 +138,29 @@ func (e *epochs) beforeEnd(req kmsg.Request) {
 // hasWrongEpoch reports whether a produce request comes from a fenced producer. kfake opens a transaction before it
 // checks that. The transaction would time out and fence the rightful producer.
 func (e *epochs) hasWrongEpoch(req kmsg.Request) bool {
+	p, epoch := e.writerOf(req.(*kmsg.ProduceRequest))
+	return p.IsValid() && epochOf(p).epoch != epoch
+}
+
+// hasWrongID reports whether a produce request names a transactional id that isn't its producer's. If the producer has
+// none, kfake would open a transaction that never ends, and readers would wait behind it.
+func (e *epochs) hasWrongID(req kmsg.Request) bool {
 	r := req.(*kmsg.ProduceRequest)
+	p, _ := e.writerOf(r)
+	return p.IsValid() && (*r.TransactionID == "" || p.FieldByName("txid").String() != *r.TransactionID)
+}
+
+// writerOf returns kfake's record of the producer of a transactional request, and the epoch that the request uses.
+func (e *epochs) writerOf(r *kmsg.ProduceRequest) (producer reflect.Value, epoch int16) {
 	if r.TransactionID == nil || len(r.Topics) == 0 || len(r.Topics[0].Partitions) == 0 {
-		return false
+		return reflect.Value{}, 0
 	}
 	batch := r.Topics[0].Partitions[0].Records // all batches of a request have the same producer
 	if len(batch) < batchHeader {
-		return false
+		return reflect.Value{}, 0
 	}
-	p := lookup(e.byID, int64(binary.BigEndian.Uint64(batch[producerIDFrom:])))
-	return p.IsValid() && epochOf(p).epoch != int16(binary.BigEndian.Uint16(batch[producerIDFrom+8:]))
+	id := int64(binary.BigEndian.Uint64(batch[producerIDFrom:]))
+	return lookup(e.byID, id), int16(binary.BigEndian.Uint16(batch[producerIDFrom+8:]))
 }
 
 // beforeTimeout runs when kfake is about to abort a transaction that timed out, and reports whether it has tried

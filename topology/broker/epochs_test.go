@@ -170,6 +170,15 @@ func TestLastEpoch(t *testing.T) {
 		return c, c.producer(timeout)
 	}
 	t.Run("retries", func(t *testing.T) { retriesTakeEffectOnce(atLastEpoch(t, tooLong)) })
+	t.Run("crash", func(t *testing.T) {
+		c, p := atLastEpoch(t, tooLong)
+		c.expect("write", p.write(0, "first half"), nil)
+		c.crash()
+		p.commit("second half")
+		c.crash()
+		p.commit("next")
+		c.expectCommitted("first half", "second half", "next")
+	})
 	for _, abort := range []struct {
 		name    string
 		timeout time.Duration
@@ -177,7 +186,7 @@ func TestLastEpoch(t *testing.T) {
 	}{
 		{"timeout", time.Millisecond, func(c *contract) { c.awaitMarkers(c.name) }},
 		{"successor", tooLong, func(c *contract) { c.producer(tooLong) }},
-		{"crash", tooLong, (*contract).crash},
+		{"restore", tooLong, (*contract).restore},
 		{"timeout and crash", time.Millisecond, func(c *contract) { c.awaitMarkers(c.name); c.crash() }},
 	} {
 		t.Run(abort.name, func(t *testing.T) {

@@ -8,6 +8,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
+// maxFetch is Kafka's fetch.max.bytes. kfake builds a response in memory, and would make it as large as a client asks.
+const maxFetch = 55 << 20
+
 // hideAborted keeps aborted records from read_committed readers. When a response reaches its size limit, kfake omits
 // the last partition's list of aborted transactions, so the reader takes them for committed. Partition limits don't
 // have that fault, so the response's limit is converted into partition limits.
@@ -23,6 +26,7 @@ func hideAborted(h *handlers) {
 	}
 	h.prepare(kmsg.Fetch, func(req kmsg.Request) {
 		r := req.(*kmsg.FetchRequest)
+		r.MaxBytes = min(r.MaxBytes, maxFetch)
 		if r.IsolationLevel != 1 {
 			return
 		}

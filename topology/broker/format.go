@@ -23,6 +23,7 @@ const (
 	groupsFile     = "groups.log"
 	windowsFile    = "seq_windows.json"
 	sessionFile    = "session_state.json"
+	configsFile    = "broker_configs.json"
 	snapshotFile   = "snapshot.json"
 	partitionsDir  = "partitions"
 	formatVersion  = 1

@@ -39,3 +39,14 @@ func lookup(in reflect.Value, key any) reflect.Value {
 	}
 	return reflect.Indirect(in.MapIndex(reflect.ValueOf(key)))
 }
+
+// setPartition stores a value in one of kfake's maps by topic and partition, which may be nil.
+func setPartition(topics reflect.Value, topic string, partition int32, value reflect.Value) {
+	if topics.IsNil() {
+		topics.Set(reflect.MakeMap(topics.Type()))
+	}
+	if !lookup(topics, topic).IsValid() {
+		topics.SetMapIndex(reflect.ValueOf(topic), reflect.MakeMap(topics.Type().Elem()))
+	}
+	lookup(topics, topic).SetMapIndex(reflect.ValueOf(partition), value)
+}

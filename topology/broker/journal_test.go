@@ -44,9 +44,11 @@ func wantOrders(t *testing.T, dir string, want int) {
 	}
 }
 
+// This holds for weir's own producers. Those of other programs take a sync for each request: see txnLog.
 func TestATransactionTakesOneSyncAndReadingNone(t *testing.T) {
 	b := quiet(t, Config{DataDir: t.TempDir(), SyncWrites: true})
-	cl := client(t, b.Addr(), kgo.TransactionalID("w"), kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	cl := client(t, b.Addr(), kgo.TransactionalID("w"), kgo.RecordPartitioner(kgo.ManualPartitioner()),
+		kgo.Dialer(b.Dial))
 	create(t, cl, "deltas", tornPartitions, nil)
 	commit := func() {
 		writeTxn(t, t.Context(), cl, "row")

@@ -2,14 +2,22 @@ package broker
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// The session timeouts that members may ask for.
+const (
+	minSession = time.Second
+	maxSession = 30 * time.Minute // as in Kafka
 )
 
 // The joins type removes group members that died while joining. kfake starts a member's session timer when it answers
@@ -55,6 +63,9 @@ func watchJoins(h *handlers, cl *kgo.Client, log *slog.Logger) *joins {
 			return // this request only obtains a member id; the real join follows
 		}
 		w := &join{session: time.Duration(r.SessionTimeoutMillis) * time.Millisecond}
+		if w.session < minSession || w.session > maxSession {
+			return // kfake refuses it, and a timer of zero would never rest
+		}
 		w.timer = time.AfterFunc(w.session, func() { j.check(m, w) })
 		j.waiting[m] = w
 	})
@@ -97,7 +108,8 @@ func (j *joins) check(m joiner, w *join) {
 	if j.waiting[m] != w || j.ctx.Err() != nil {
 		return
 	}
-	if err == nil && g.Err == nil && !slices.ContainsFunc(g.Members, m.is) {
+	isAnswered := err == nil && (g.Err == nil || errors.Is(g.Err, kerr.GroupIDNotFound))
+	if isAnswered && !slices.ContainsFunc(g.Members, m.is) {
 		delete(j.waiting, m)
 		return
 	}

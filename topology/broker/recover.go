@@ -26,9 +26,10 @@ const scansAtOnce = 4
 // nothing, so the path that matters is the one that is always taken. Each step can be repeated, so being killed during
 // recovery does no harm. The order matters: the intent to commit is forgotten last.
 //
-// Afterwards no transaction is open: the one that was being committed is committed everywhere with its groups' positions,
-// every other one is aborted by markers in the log. Every transactional producer gets a new epoch, so that one that
-// outlived the broker cannot go on in a transaction of which half is gone, nor be told that it was committed.
+// The transaction that was being committed is committed everywhere, with its groups' positions. The producers of other
+// programs carry on, with their open transactions: see findSurvivors. Every other transaction is aborted by markers in
+// the log, and every other transactional producer gets a new epoch. So it can't continue a transaction of which half is
+// gone, nor be told that it was committed.
 func recoverFolder(dir string, log *slog.Logger) error {
 	if _, err := os.Stat(filepath.Join(dir, metaFile)); errors.Is(err, os.ErrNotExist) {
 		return nil // a new folder
@@ -38,6 +39,9 @@ func recoverFolder(dir string, log *slog.Logger) error {
 	began := time.Now()
 	journaled, err := replayJournal(dir)
 	if err != nil {
+		return err
+	}
+	if err := dropUnusable(dir, log); err != nil {
 		return err
 	}
 	var topics topicsJSON
@@ -59,8 +63,15 @@ func recoverFolder(dir string, log *slog.Logger) error {
 	if err != nil {
 		return err
 	}
+	survivors, err := findSurvivors(dir, pids, committing, scans, began)
+	if err != nil {
+		return err
+	}
 	// Remove journaledMark, because a power cut may tear the markers below.
 	if err := errors.Join(removeIfThere(filepath.Join(dir, windowsFile)), statefile.SyncFolder(dir)); err != nil {
+		return err
+	}
+	if _, err := writeTxnLog(dir, survivors); err != nil {
 		return err
 	}
 	var ended, aborted, batches int
@@ -71,6 +82,9 @@ func recoverFolder(dir string, log *slog.Logger) error {
 				"bytes", s.cut)
 		}
 		for producer, t := range s.open {
+			if survivor := survivors[producer]; survivor != nil && survivor.Open != nil {
+				continue
+			}
 			commit := committing != nil && committing.Producer == producer && committing.Epoch == t.epoch
 			if err := s.endTxn(producer, commit, began); err != nil {
 				return err
@@ -82,7 +96,7 @@ func recoverFolder(dir string, log *slog.Logger) error {
 			}
 		}
 	}
-	producers, err := pids.write(dir, committing, scans)
+	producers, err := pids.write(dir, committing, survivors, scans)
 	if err != nil {
 		return err
 	}
@@ -90,7 +104,7 @@ func recoverFolder(dir string, log *slog.Logger) error {
 		recoverPositions(dir, topics, committing, began),
 		writeSnapshots(scans),
 		writeWindows(dir, scans, producers),
-		removeIfThere(filepath.Join(dir, sessionFile)),
+		writeSession(dir, survivors, scans),
 	); err != nil {
 		return err
 	}
@@ -164,7 +178,7 @@ func removeStrays(dir string, known map[string]bool, log *slog.Logger) error {
 			}
 			continue
 		}
-		aside := filepath.Join(dir, straysDir, fmt.Sprintf("%s-%d", e.Name(), time.Now().UnixNano()))
+		aside := filepath.Join(dir, straysDir, strayName(e.Name(), time.Now()))
 		if err := errors.Join(os.MkdirAll(filepath.Dir(aside), 0o700), os.Rename(path, aside)); err != nil {
 			return err
 		}
@@ -172,6 +186,12 @@ func removeStrays(dir string, known map[string]bool, log *slog.Logger) error {
 			"partition", e.Name(), "to", aside)
 	}
 	return statefile.SyncFolder(filepath.Join(dir, partitionsDir))
+}
+
+// strayName returns a unique name for a partition's folder. It shortens the topic's name if necessary.
+func strayName(partition string, now time.Time) string {
+	name := fmt.Sprintf("%s-%d", partition, now.UnixNano())
+	return name[max(len(name)-maxFileName, 0):]
 }
 
 func hasRecords(partition string) bool {
@@ -225,7 +245,9 @@ func readProducers(dir string) (*producerStates, error) {
 
 // write rewrites pids.log with the state of each producer after recovery, and returns those with a batch to repeat. Of
 // producers without transactions it keeps only these: a shop that makes one for each order would fill the log for good.
-func (p *producerStates) write(dir string, committing *commitIntent, scans []*logScan) (map[int64]bool, error) {
+func (p *producerStates) write(
+	dir string, committing *commitIntent, survivors map[int64]*txnState, scans []*logScan,
+) (map[int64]bool, error) {
 	repeat := map[int64]bool{}
 	for _, s := range scans {
 		for pid, w := range s.windows {
@@ -245,6 +267,10 @@ func (p *producerStates) write(dir string, committing *commitIntent, scans []*lo
 			continue
 		case one.TxID != "" && p.byTxn[one.TxID] != pid:
 			continue // its epochs ran out and another took its place
+		case len(one.TxID) > maxString:
+			continue // see dropUnusable
+		case survivors[pid] != nil:
+			one.Epoch, one.Commit = survivors[pid].Epoch, &survivors[pid].Committed
 		case one.TxID != "":
 			fence(one, committing)
 		}

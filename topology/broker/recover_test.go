@@ -220,59 +220,6 @@ func TestTransactionAbortedByOneCrashStaysAbortedAfterTheNext(t *testing.T) {
 	}
 }
 
-func TestProducerThatOutlivesTheBrokerIsNotToldThatItsTransactionWasCommitted(t *testing.T) {
-	dir, front := t.TempDir(), openEntrance(t)
-	b := front.start(t, Config{DataDir: dir})
-	addr := front.addr
-	ctx := t.Context()
-	cl := client(t, addr, kgo.TransactionalID("w"), kgo.RecordPartitioner(kgo.ManualPartitioner()))
-	create(t, cl, "deltas", tornPartitions, nil)
-	writeTxn(t, ctx, cl, "first")
-	end(t, ctx, cl, kgo.TryCommit)
-	writeTxn(t, ctx, cl, "aborted")
-	dir = copyFolder(t, dir)
-	front.lead("")
-	if err := b.Close(); err != nil {
-		t.Fatal(err)
-	}
-	front.start(t, Config{DataDir: dir})
-	if err := cl.EndTransaction(ctx, kgo.TryCommit); err == nil {
-		t.Error("the producer believes that its transaction was committed")
-	}
-	rs := readAll(t, addr, "deltas")
-	if count(rs) != tornPartitions {
-		t.Errorf("visible: %v", rs)
-	}
-}
-
-// A stop in the middle of a transaction is no better than a kill: the transaction is gone, and nobody is told otherwise.
-func TestTransactionThatWasOpenAtAStopIsAborted(t *testing.T) {
-	dir, front := t.TempDir(), openEntrance(t)
-	b := front.start(t, Config{DataDir: dir})
-	ctx := t.Context()
-	cl := client(t, front.addr, kgo.TransactionalID("w"), kgo.RecordPartitioner(kgo.ManualPartitioner()))
-	create(t, cl, "deltas", tornPartitions, nil)
-	writeTxn(t, ctx, cl, "first")
-	stage(t, ctx, cl, 1)
-	end(t, ctx, cl, kgo.TryCommit)
-	writeTxn(t, ctx, cl, "torn")
-	stage(t, ctx, cl, 5)
-	front.lead("")
-	if err := b.Close(); err != nil {
-		t.Fatal(err)
-	}
-	b = front.start(t, Config{DataDir: dir})
-	if err := cl.EndTransaction(ctx, kgo.TryCommit); err == nil {
-		t.Error("the producer believes that its transaction was committed")
-	}
-	if err := b.Close(); err != nil {
-		t.Fatal(err)
-	}
-	if n, at := outcome(t, dir); n != 0 || at[0] != 1 {
-		t.Errorf("visible on %d partitions, group at %v", n, at)
-	}
-}
-
 // A record that was written but not acknowledged is repeated by its producer and must not be there twice.
 func TestRetryAcrossACrashIsNotWrittenTwice(t *testing.T) {
 	dir := t.TempDir()

@@ -247,6 +247,7 @@ func (s *logScan) add(b batch) {
 			s.aborted = append(s.aborted, abortedJSON{b.producer, t.first, b.base})
 		}
 		delete(s.open, b.producer)
+		delete(s.windows, b.producer) // a producer retries no batch of a transaction that has ended
 	case b.transactional():
 		t, ok := s.open[b.producer]
 		if !ok {
@@ -254,6 +255,7 @@ func (s *logScan) add(b batch) {
 		}
 		t.epoch = b.producerEpoch
 		s.open[b.producer] = t
+		s.window(b)
 	case b.producer >= 0:
 		s.window(b)
 	}

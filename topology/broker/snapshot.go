@@ -112,6 +112,8 @@ func (s *snapshot) open(dir string) error {
 			return nil
 		case name == journalFile: // the other files have all of its writes
 			return nil
+		case name == txnLogFile: // a producer may have written more since, so it must not resume in the copy
+			return nil
 		case path.Dir(name) == ".":
 			data, err := os.ReadFile(filepath.Join(dir, name))
 			s.files = append(s.files, snapshotEntry{name, int64(len(data)), bytes.NewReader(data)})
