@@ -189,6 +189,7 @@ func Start(cfg Config) (_ *Broker, err error) {
 	nameTopics(h)
 	refuseAppendTime(h)
 	answerNewGroups(h)
+	ignoreCaseOfFilters(h)
 	announceTopics(h)
 	hideAborted(h)
 	watchRebalances(h)

@@ -203,6 +203,21 @@ func TestAMemberNeedsAProtocolAndMayRepeatIt(t *testing.T) {
 	c.expect("join without a protocol", join("second"), kerr.InconsistentGroupProtocol)
 }
 
+func TestContractFiltersOfGroupsIgnoreCase(t *testing.T) {
+	onBothBrokers(t, func(c *contract) {
+		at := kadm.Offsets{}
+		at.AddOffset(c.name, 0, 0, -1)
+		if err := c.adm.CommitAllOffsets(c.ctx, c.name, at); err != nil {
+			c.Fatal(err)
+		}
+		listed := ask[*kmsg.ListGroupsResponse](c,
+			&kmsg.ListGroupsRequest{TypesFilter: []string{"Classic"}, StatesFilter: []string{"EMPTY"}})
+		if !slices.ContainsFunc(listed.Groups, func(g kmsg.ListGroupsResponseGroup) bool { return g.Group == c.name }) {
+			c.Errorf("the group isn't listed: %+v", listed)
+		}
+	})
+}
+
 func TestRequestsBeyondTheLimitsOnlyCloseTheirConnection(t *testing.T) {
 	frameOf := func(req kmsg.Request, version int16, clientID string) []byte {
 		req.SetVersion(version)

@@ -3,6 +3,7 @@ package broker
 import (
 	"context"
 	"reflect"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -53,4 +54,25 @@ func makeClassic(group reflect.Value) bool {
 	}
 	private(group, "typ").SetString("classic")
 	return true
+}
+
+// groupStates are spelled as kfake spells them.
+var groupStates = []string{"Empty", "Stable", "PreparingRebalance", "CompletingRebalance", "Reconciling", "Dead"}
+
+// ignoreCaseOfFilters makes the filters of ListGroups match as on Kafka. The Java client asks for the type "Classic",
+// which kfake calls "classic", so its tools would find no groups at all.
+func ignoreCaseOfFilters(h *handlers) {
+	h.prepare(kmsg.ListGroups, func(req kmsg.Request) {
+		r := req.(*kmsg.ListGroupsRequest)
+		for i, kind := range r.TypesFilter {
+			r.TypesFilter[i] = strings.ToLower(kind)
+		}
+		for i, wanted := range r.StatesFilter {
+			for _, state := range groupStates {
+				if strings.EqualFold(state, wanted) {
+					r.StatesFilter[i] = state
+				}
+			}
+		}
+	})
 }
