@@ -191,6 +191,7 @@ func Start(cfg Config) (_ *Broker, err error) {
 	answerNewGroups(h)
 	ignoreCaseOfFilters(h)
 	announceTopics(h)
+	limitFetches(h)
 	hideAborted(h)
 	watchRebalances(h)
 	ln.gate.cluster, ln.gate.transactions = b.cluster, b.txns

@@ -130,6 +130,9 @@ func (c *guarded) Write(response []byte) (int, error) {
 		c.gate.refused(err, c.RemoteAddr())
 		return 0, err
 	}
+	if err := c.SetWriteDeadline(time.Now().Add(idleTimeout)); err != nil {
+		return 0, err
+	}
 	if _, err := c.Conn.Write(amended); err != nil {
 		return 0, err
 	}

@@ -11,6 +11,18 @@ import (
 // maxFetch is Kafka's fetch.max.bytes. kfake builds a response in memory, and would make it as large as a client asks.
 const maxFetch = 55 << 20
 
+// limitFetches must come before hideAborted, which replaces the limit.
+func limitFetches(h *handlers) {
+	h.prepare(kmsg.Fetch, func(req kmsg.Request) {
+		r := req.(*kmsg.FetchRequest)
+		r.MaxBytes = min(r.MaxBytes, maxFetch)
+	})
+	h.prepare(kmsg.ShareFetch, func(req kmsg.Request) {
+		r := req.(*kmsg.ShareFetchRequest)
+		r.MaxBytes = min(r.MaxBytes, maxFetch)
+	})
+}
+
 // hideAborted keeps aborted records from read_committed readers. When a response reaches its size limit, kfake omits
 // the last partition's list of aborted transactions, so the reader takes them for committed. Partition limits don't
 // have that fault, so the response's limit is converted into partition limits.
@@ -26,7 +38,6 @@ func hideAborted(h *handlers) {
 	}
 	h.prepare(kmsg.Fetch, func(req kmsg.Request) {
 		r := req.(*kmsg.FetchRequest)
-		r.MaxBytes = min(r.MaxBytes, maxFetch)
 		if r.IsolationLevel != 1 {
 			return
 		}
