@@ -171,6 +171,9 @@ func checkContent(v reflect.Value, entries *int) error {
 	case reflect.Pointer:
 		return checkContent(v.Elem(), entries)
 	case reflect.Struct:
+		if err := countAcknowledged(v, entries); err != nil {
+			return err
+		}
 		for i := range v.NumField() {
 			if err := checkContent(v.Field(i), entries); err != nil {
 				return err
@@ -190,6 +193,27 @@ func checkContent(v reflect.Value, entries *int) error {
 			}
 		}
 	}
+	return nil
+}
+
+// countAcknowledged adds the offsets that a member of a share group acknowledges to entries. kfake visits each of them,
+// while all other clients wait.
+func countAcknowledged(v reflect.Value, entries *int) error {
+	var first, last int64
+	switch v.Type() {
+	case reflect.TypeFor[kmsg.ShareFetchRequestTopicPartitionAcknowledgementBatch](),
+		reflect.TypeFor[kmsg.ShareAcknowledgeRequestTopicPartitionAcknowledgementBatch]():
+		first, last = v.FieldByName("FirstOffset").Int(), v.FieldByName("LastOffset").Int()
+	default:
+		return nil
+	}
+	if first < 0 || last < first || last == math.MaxInt64 {
+		return fmt.Errorf("it acknowledges the invalid range of offsets %d to %d", first, last)
+	}
+	if last-first > int64(maxEntries-*entries) {
+		return errTooManyEntries
+	}
+	*entries += int(last - first)
 	return nil
 }
 

@@ -17,10 +17,6 @@ func limitFetches(h *handlers) {
 		r := req.(*kmsg.FetchRequest)
 		r.MaxBytes = min(r.MaxBytes, maxFetch)
 	})
-	h.prepare(kmsg.ShareFetch, func(req kmsg.Request) {
-		r := req.(*kmsg.ShareFetchRequest)
-		r.MaxBytes = min(r.MaxBytes, maxFetch)
-	})
 }
 
 // hideAborted keeps aborted records from read_committed readers. When a response reaches its size limit, kfake omits

@@ -46,6 +46,7 @@ func surviveRandomRequests(t *testing.T, seed uint64) {
 		for range requestsPerStart {
 			c.sendRandom(b.Addr())
 		}
+		c.disconnect()
 		produceOrders(t, b.Addr(), round*ordersPerStart, (round+1)*ordersPerStart)
 		if err := b.tidier.tidy(t.Context()); err != nil {
 			t.Errorf("retention and compaction fail: %.500v", err)
@@ -87,6 +88,7 @@ type carelessClient struct {
 	t        *testing.T
 	rnd      *rand.Rand
 	kinds    []kmsg.ApiVersionsResponseApiKey
+	conn     net.Conn
 	theme    []kmsg.Key
 	answered map[int16]bool
 	learned  map[string]any // the latest value of some fields, by name
@@ -125,7 +127,7 @@ func (c *carelessClient) kind() kmsg.ApiVersionsResponseApiKey {
 
 var (
 	usualTexts = map[string][]string{
-		"Topic": {"a", "b", strings.Repeat("t", maxTopicName)}, "Group": {"g", "g", "h", "s"}, "Transaction": {"w"},
+		"Topic": {"a", "b", strings.Repeat("t", maxTopicName)}, "Group": {"g"}, "GroupID": {"s"}, "Transaction": {"w"},
 		"ResourceName": {"a", "b", "", "0", "g"}, "InstanceID": {"i", "j"}, "ProtocolType": {"consumer"}, "Protocol": {"consumer", "range"},
 		"Assignor": {"uniform", "range"}, "MemberID": {"", "m"}, "Mechanism": {"PLAIN", "SCRAM-SHA-256"},
 		"Value": {"0", "-1", "1", "compact", "delete", "2000000", "earliest"},
@@ -191,7 +193,7 @@ func (c *carelessClient) fill(field string, v reflect.Value) {
 	case reflect.String:
 		v.SetString(c.text(field))
 	case reflect.Pointer:
-		if c.chance(60) {
+		if c.chance(70) {
 			v.Set(reflect.New(v.Type().Elem()))
 			c.fill(field, v.Elem())
 		}
@@ -270,10 +272,43 @@ func (c *carelessClient) request() kmsg.Request {
 			}
 		}
 	}
+	if newer, ok := req.(*kmsg.ConsumerGroupHeartbeatRequest); ok && c.chance(97) {
+		newer.Group = "h" // or these members would keep all others out of the usual group
+	}
+	if c.oddness == 0 && c.chance(60) {
+		c.makeValidJoin(req)
+	}
 	return req
 }
 
-// sendRandom sends a request on a new connection. It waits only briefly, so members of groups also leave mid-way.
+// makeValidJoin turns a request that can add a member to a group into one that does. Chance alone rarely gets there.
+func (c *carelessClient) makeValidJoin(req kmsg.Request) {
+	switch r := req.(type) {
+	case *kmsg.JoinGroupRequest:
+		r.Protocols = append(r.Protocols, kmsg.JoinGroupRequestProtocol{Name: "range"})
+		r.MemberID = pick(c, []string{"", r.MemberID})
+	case *kmsg.ConsumerGroupHeartbeatRequest:
+		r.MemberEpoch, r.Topics = 0, []kmsg.ConsumerGroupHeartbeatRequestTopic{}
+	case *kmsg.ShareGroupHeartbeatRequest:
+		r.MemberID, r.MemberEpoch, r.SubscribedTopicNames = "m", 0, []string{"a", "b"}
+	case *kmsg.ShareFetchRequest:
+		r.GroupID, r.MemberID, r.ShareSessionEpoch, r.IsRenewAck = new("s"), new("m"), 0, false
+		for _, t := range r.Topics {
+			for i := range t.Partitions {
+				t.Partitions[i].AcknowledgementBatches = nil
+			}
+		}
+	}
+}
+
+func (c *carelessClient) disconnect() {
+	if c.conn != nil {
+		c.conn.Close()
+		c.conn = nil
+	}
+}
+
+// sendRandom sends one request. It waits only briefly, so members of groups also leave mid-way.
 func (c *carelessClient) sendRandom(addr string) {
 	req := c.request()
 	frame := kmsg.NewRequestFormatter(kmsg.FormatterClientID(c.text("ClientID"))).AppendRequest(nil, req, 1)
@@ -282,11 +317,13 @@ func (c *carelessClient) sendRandom(addr string) {
 		frame = withSize(c.damage(frame, 4))
 	}
 
-	conn := must(tier.Dial(c.t)(c.t.Context(), "tcp", addr))(c.t)
-	defer conn.Close()
-	body, err := exchangeFrames(conn, frame, 200*time.Millisecond)
-	if err != nil || isDamaged {
-		return // the broker may close the connection, or make the client wait
+	if c.conn == nil {
+		c.conn = must(tier.Dial(c.t)(c.t.Context(), "tcp", addr))(c.t)
+	}
+	body, err := exchangeFrames(c.conn, frame, 200*time.Millisecond)
+	if err != nil || isDamaged { // the broker may close the connection, or make the client wait
+		c.disconnect()
+		return
 	}
 	c.answered[req.Key()] = true
 	resp := req.ResponseKind()

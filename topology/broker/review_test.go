@@ -232,6 +232,10 @@ func TestRequestsBeyondTheLimitsOnlyCloseTheirConnection(t *testing.T) {
 		"a list of millions of entries": withSize(append(manyTopics, make([]byte, claimed)...)),
 		"a client id that is too long":  frameOf(join, 4, strings.Repeat("c", maxString)),
 		"a name that grows when stored": frameOf(&kmsg.OffsetCommitRequest{Group: strings.Repeat("\xff", 20_000)}, 2, ""),
+		"an endless range of offsets": frameOf(&kmsg.ShareAcknowledgeRequest{Topics: []kmsg.ShareAcknowledgeRequestTopic{{
+			Partitions: []kmsg.ShareAcknowledgeRequestTopicPartition{{
+				AcknowledgementBatches: []kmsg.ShareAcknowledgeRequestTopicPartitionAcknowledgementBatch{
+					{FirstOffset: math.MinInt64, LastOffset: -1}}}}}}}, 1, ""),
 		"the same group again and again": frameOf(
 			&kmsg.DescribeGroupsRequest{Groups: slices.Repeat([]string{"g"}, 1000)}, 0, ""),
 	}
