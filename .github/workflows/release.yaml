@@ -37,5 +37,11 @@ jobs:
           docker build -f configs/deploy/Dockerfile --build-arg VERSION="$version" -t "$image" .
           docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<< "$GH_TOKEN"
           docker push "$image"
+      - name: Package the Helm chart, with the published image as its default
+        run: |
+          version=${GITHUB_REF_NAME#v}
+          sed -i "s,^  repository: weir$,  repository: ghcr.io/${GITHUB_REPOSITORY,,}," configs/deploy/helm/weir/values.yaml
+          helm package configs/deploy/helm/weir --version "$version" --app-version "$version" --destination bin/dist
+          cd bin/dist && sha256sum "weir-$version.tgz" >> SHA256SUMS
       - name: Publish the files
         run: gh release create "$GITHUB_REF_NAME" bin/dist/* --verify-tag --generate-notes
