@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"weir/topology/client"
 )
 
 // Role is what a topic is for.
@@ -188,6 +190,49 @@ func (g Graph) WithArchive(n Names) Graph {
 	}
 	g.connect()
 	return g
+}
+
+// WithTopics adds those of the given topics that are weir's own but not on the path of events, such as the lists. It
+// also adds what the groups and the view server read and write according to the table of topics.
+func (g Graph) WithTopics(n Names, specs []client.TopicSpec) Graph {
+	g.Topics, g.Groups, g.Edges = slices.Clone(g.Topics), slices.Clone(g.Groups), nil
+	for _, t := range OwnTopics() {
+		name := n.In(t.Name)
+		if !slices.ContainsFunc(specs, func(s client.TopicSpec) bool { return s.Name == name }) {
+			continue
+		}
+		if !slices.ContainsFunc(g.Topics, func(node TopicNode) bool { return node.Name == name }) {
+			g.Topics = append(g.Topics, t.node(name))
+		}
+
+		add := func(topics []string, isUsed bool) []string {
+			if !isUsed || slices.Contains(topics, name) {
+				return topics
+			}
+			return append(slices.Clip(topics), name)
+		}
+		for i := range g.Groups {
+			group := &g.Groups[i]
+			granted := t.users[strings.TrimPrefix(group.Name, n.Prefix)]
+			group.Reads = add(group.Reads, granted&read != 0)
+			group.Writes = add(group.Writes, granted&write != 0)
+		}
+		g.Server.Follows = add(g.Server.Follows, t.users[serve]&read != 0)
+		g.Server.Writes = add(g.Server.Writes, t.users[serve]&write != 0)
+	}
+	g.connect()
+	return g
+}
+
+// node returns the node of a topic that no group's entry names.
+func (t OwnTopic) node(name string) TopicNode {
+	switch {
+	case t.Name == Forwarded:
+		return TopicNode{name, Internal, "order_id"}
+	case t.Cleanup == client.Delete:
+		return TopicNode{Name: name, Role: Output}
+	}
+	return TopicNode{Name: name, Role: State}
 }
 
 // JSON is the graph for programs.

@@ -71,35 +71,3 @@ func showConfig(_ context.Context, a *app, args []string) error {
 	}
 	return nil
 }
-
-func newTopology(sys system) *cobra.Command {
-	return command(sys, &cobra.Command{
-		Use:   "topology",
-		Short: "Print the graph of topics and groups",
-		Long: `Prints the graph of topics, groups and tables with their configured names. It shows the path of
-events, and leaves out most topics of view servers; weir topics lists all.`,
-		Example: `  weir topology
-  weir topology --format mermaid`,
-		Args: cobra.NoArgs,
-	}, showTopology)
-}
-
-func showTopology(_ context.Context, a *app, _ []string) error {
-	g, err := a.Topology()
-	if err != nil {
-		return err
-	}
-	text := g.Text()
-	switch a.Output.Format {
-	case "mermaid":
-		text = g.Mermaid()
-	case "json":
-		data, err := g.JSON()
-		if err != nil {
-			return err
-		}
-		text = string(data) + "\n"
-	}
-	_, err = fmt.Fprint(a.out, text)
-	return err
-}
