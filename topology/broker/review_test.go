@@ -58,18 +58,16 @@ func TestContractAbsurdTopicsAreRefused(t *testing.T) {
 	onBothBrokers(t, func(c *contract) {
 		for _, topic := range []struct {
 			partitions int32
-			replicas   int16
 			configs    map[string]*string
 			want       error
 		}{
-			{math.MaxInt32, 1, nil, kerr.PolicyViolation},
-			{-2, 1, nil, kerr.InvalidPartitions},
-			{1, 0, nil, kerr.InvalidReplicationFactor},
-			{1, 1, config("retention.ms", "a week"), kerr.InvalidConfig},
-			{1, 1, config("segment.bytes", "0"), kerr.InvalidConfig},
-			{1, 1, config("cleanup.policy", "never compact"), kerr.InvalidConfig},
+			{math.MaxInt32, nil, kerr.PolicyViolation},
+			{-2, nil, kerr.InvalidPartitions},
+			{1, config("retention.ms", "a week"), kerr.InvalidConfig},
+			{1, config("segment.bytes", "0"), kerr.InvalidConfig},
+			{1, config("cleanup.policy", "never compact"), kerr.InvalidConfig},
 		} {
-			_, err := c.adm.CreateTopic(c.ctx, topic.partitions, topic.replicas, topic.configs, c.name+"-absurd")
+			_, err := c.adm.CreateTopic(c.ctx, topic.partitions, 1, topic.configs, c.name+"-absurd")
 			if !errors.Is(err, topic.want) {
 				c.Errorf("%+v: %v", topic, err)
 			}

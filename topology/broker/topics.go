@@ -28,12 +28,12 @@ func checkTopicName(name string) *refusal {
 		`underscores or hyphens, and neither "." nor ".."`, name, maxTopicName)
 }
 
-// reviewCreateTopics refuses the topics with an invalid name, layout or setting.
+// reviewCreateTopics refuses the topics with an invalid name, number of partitions or setting.
 func reviewCreateTopics(r *kmsg.CreateTopicsRequest) amendment {
 	var valid []kmsg.CreateTopicsRequestTopic
 	var refused []kmsg.CreateTopicsResponseTopic
 	for _, t := range r.Topics {
-		why := cmp.Or(checkTopicName(t.Topic), checkLayout(t))
+		why := cmp.Or(checkTopicName(t.Topic), checkPartitions(t.NumPartitions))
 		for _, c := range t.Configs {
 			why = cmp.Or(why, checkConfig(kmsg.ConfigResourceTypeTopic, c.Name, c.Value))
 		}
@@ -61,17 +61,12 @@ func refusedTopic(name string, why *refusal) kmsg.CreateTopicsResponseTopic {
 	return t
 }
 
-// checkLayout refuses the counts that kfake would take for the default, or for a topic without replicas.
-func checkLayout(t kmsg.CreateTopicsRequestTopic) *refusal {
-	switch {
-	case t.NumPartitions < -1:
-		return refuse(kerr.InvalidPartitions, "invalid number of partitions %d: use at least 1, or -1 for the default",
-			t.NumPartitions)
-	case t.ReplicationFactor < -1 || t.ReplicationFactor == 0 && len(t.ReplicaAssignment) == 0:
-		return refuse(kerr.InvalidReplicationFactor, "invalid replication factor %d: use 1, or -1 for the default",
-			t.ReplicationFactor)
+// checkPartitions refuses a negative count, which kfake would take for the default.
+func checkPartitions(count int32) *refusal {
+	if count >= -1 {
+		return nil
 	}
-	return nil
+	return refuse(kerr.InvalidPartitions, "invalid number of partitions %d: use at least 1, or -1 for the default", count)
 }
 
 // unknownTopicCode corrects the error for a topic that doesn't exist. Clients wait for an unknown topic to appear, but
