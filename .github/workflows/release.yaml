@@ -40,8 +40,9 @@ jobs:
       - name: Package the Helm chart, with the published image as its default
         run: |
           version=${GITHUB_REF_NAME#v}
-          sed -i "s,^  repository: weir$,  repository: ghcr.io/${GITHUB_REPOSITORY,,}," configs/deploy/helm/weir/values.yaml
-          helm package configs/deploy/helm/weir --version "$version" --app-version "$version" --destination bin/dist
+          chart=configs/deploy/helm/weir
+          sed -i "s,^  repository: weir$,  repository: ghcr.io/${GITHUB_REPOSITORY,,}," "$chart/values.yaml"
+          helm package "$chart" --version "$version" --app-version "$version" --destination bin/dist
           cd bin/dist && sha256sum "weir-$version.tgz" >> SHA256SUMS
       - name: Publish the files
         run: gh release create "$GITHUB_REF_NAME" bin/dist/* --verify-tag --generate-notes

@@ -92,7 +92,7 @@ func (c *batchChecker) check(raw []byte) *refusal {
 	case b.records < 1 || b.lastDelta != b.records-1:
 		return refuse(kerr.InvalidRecord, "the batch claims %d records for %d offsets", b.records, int64(b.lastDelta)+1)
 	case b.transactional() != c.isTransactional:
-		return refuse(kerr.InvalidRecord, "a batch must be transactional if and only if its request has a transactional id")
+		return refuse(kerr.InvalidRecord, "the batch and its request disagree on whether it is transactional")
 	case c.isTransactional && c.writer != nil && *c.writer != producerEpoch{b.producer, b.producerEpoch}:
 		return refuse(kerr.InvalidRecord, "all batches of a transactional request must have the same producer and epoch")
 	}

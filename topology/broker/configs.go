@@ -69,7 +69,7 @@ func checkConfig(resource kmsg.ConfigResourceType, name string, value *string) *
 func checkPolicy(list string) *refusal {
 	for _, policy := range policiesIn(list) {
 		if policy != "compact" && policy != "delete" {
-			return refuse(kerr.InvalidConfig, "invalid value %.60q for %s: use compact, delete or both", list, cleanupPolicy)
+			return refuse(kerr.InvalidConfig, "invalid cleanup policy %.60q: use compact, delete or both", list)
 		}
 	}
 	return nil
@@ -87,7 +87,7 @@ func reviewAlterConfigs(r *kmsg.AlterConfigsRequest) amendment {
 	for _, resource := range r.Resources {
 		var why *refusal
 		if resource.ResourceType == kmsg.ConfigResourceTypeBroker {
-			why = refuse(kerr.InvalidRequest, "the embedded broker's settings can't be replaced; use IncrementalAlterConfigs")
+			why = refuse(kerr.InvalidRequest, "the broker's settings can't be replaced; use IncrementalAlterConfigs")
 		}
 		for _, c := range resource.Configs {
 			why = cmp.Or(why, checkConfig(resource.ResourceType, c.Name, c.Value))

@@ -107,7 +107,8 @@ func newCarelessClient(t *testing.T, b *Broker, seed uint64) *carelessClient {
 var themes = [][]kmsg.Key{
 	{kmsg.JoinGroup, kmsg.SyncGroup, kmsg.Heartbeat, kmsg.LeaveGroup, kmsg.OffsetCommit, kmsg.ConsumerGroupHeartbeat},
 	{kmsg.JoinGroup, kmsg.SyncGroup},
-	{kmsg.InitProducerID, kmsg.Produce, kmsg.AddPartitionsToTxn, kmsg.AddOffsetsToTxn, kmsg.TxnOffsetCommit, kmsg.EndTxn},
+	{kmsg.InitProducerID, kmsg.Produce, kmsg.AddPartitionsToTxn, kmsg.AddOffsetsToTxn,
+		kmsg.TxnOffsetCommit, kmsg.EndTxn},
 	{kmsg.CreateTopics, kmsg.Metadata, kmsg.Produce, kmsg.Fetch, kmsg.ListOffsets, kmsg.DeleteRecords},
 	{kmsg.Produce, kmsg.ShareGroupHeartbeat, kmsg.ShareFetch, kmsg.ShareAcknowledge, kmsg.AlterShareGroupOffsets},
 	{kmsg.AlterConfigs, kmsg.IncrementalAlterConfigs, kmsg.DescribeConfigs},
@@ -128,10 +129,12 @@ func (c *carelessClient) kind() kmsg.ApiVersionsResponseApiKey {
 var (
 	usualTexts = map[string][]string{
 		"Topic": {"a", "b", strings.Repeat("t", maxTopicName)}, "Group": {"g"}, "GroupID": {"s"}, "Transaction": {"w"},
-		"ResourceName": {"a", "b", "", "0", "g"}, "InstanceID": {"i", "j"}, "ProtocolType": {"consumer"}, "Protocol": {"consumer", "range"},
+		"ResourceName": {"a", "b", "", "0", "g"}, "InstanceID": {"i", "j"}, "ProtocolType": {"consumer"},
+		"Protocol": {"consumer", "range"},
 		"Assignor": {"uniform", "range"}, "MemberID": {"", "m"}, "Mechanism": {"PLAIN", "SCRAM-SHA-256"},
 		"Value": {"0", "-1", "1", "compact", "delete", "2000000", "earliest"},
-		"Name": {"range", "range", "range", "cleanup.policy", "retention.ms", "segment.bytes", "max.message.bytes", "message.max.bytes",
+		"Name": {"range", "range", "range", "cleanup.policy", "retention.ms", "segment.bytes",
+			"max.message.bytes", "message.max.bytes",
 			"offsets.retention.check.interval.ms", "log.cleaner.backoff.ms", "transaction.max.timeout.ms", "metrics",
 			"share.auto.offset.reset", "share.record.lock.duration.ms", "consumer.session.timeout.ms"},
 	}
@@ -139,7 +142,8 @@ var (
 		"\xff\xfe", strings.Repeat("x", 300), strings.Repeat("x", maxClientID), strings.Repeat("x", maxString),
 		strings.Repeat("\xff", 20_000)}
 	usualNumbers = map[string][]int64{
-		"Millis": {1000, 3000}, "Acks": {-1, 1}, "NumPartitions": {1, 2}, "ReplicationFactor": {1}, "Bytes": {1, 1 << 20},
+		"Millis": {1000, 3000}, "Acks": {-1, 1}, "NumPartitions": {1, 2}, "ReplicationFactor": {1},
+		"Bytes":        {1, 1 << 20},
 		"ResourceType": {2, 2, 4, 16, 32}, "LeaderEpoch": {-1}, "Timestamp": {-3, -2, -1, 0}, "Records": {100},
 		"Generation": {-1}, "ProducerID": {-1}, "Iterations": {4096},
 	}
@@ -373,7 +377,8 @@ func (c *carelessClient) learn(field string, v reflect.Value) {
 			c.learn(field, v.Index(i))
 		}
 	case v.Kind() == reflect.Struct:
-		if code := v.FieldByName("ErrorCode"); code.IsValid() && code.Int() != 0 && !v.FieldByName("MemberID").IsValid() {
+		code := v.FieldByName("ErrorCode")
+		if code.IsValid() && code.Int() != 0 && !v.FieldByName("MemberID").IsValid() {
 			return
 		}
 		for i := range v.NumField() {

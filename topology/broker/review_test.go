@@ -35,7 +35,8 @@ func TestContractInvalidTopicNamesAreRefused(t *testing.T) {
 		for _, name := range []string{"shop/orders", ".", "..", "", "größe", "a b", strings.Repeat("x", 250)} {
 			valid := c.name + "-valid"
 			created := must(c.adm.ValidateCreateTopics(c.ctx, 1, 1, nil, name, valid))(c.T)
-			if !errors.Is(created[name].Err, kerr.InvalidTopicException) || len(created) != 2 || created[valid].Err != nil {
+			if !errors.Is(created[name].Err, kerr.InvalidTopicException) || len(created) != 2 ||
+				created[valid].Err != nil {
 				c.Errorf("create %q beside a valid topic: %v", name, created)
 			}
 			metadata := ask[*kmsg.MetadataResponse](c, &kmsg.MetadataRequest{AllowAutoTopicCreation: true,
@@ -48,7 +49,8 @@ func TestContractInvalidTopicNamesAreRefused(t *testing.T) {
 				ResponsePartitionLimit: 10, Topics: []kmsg.DescribeTopicPartitionsRequestTopic{{Topic: name}}})
 			c.expect("partitions of "+name, described.Topics[0].ErrorCode, kerr.InvalidTopicException)
 			configs := ask[*kmsg.DescribeConfigsResponse](c, &kmsg.DescribeConfigsRequest{
-				Resources: []kmsg.DescribeConfigsRequestResource{{ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: name}}})
+				Resources: []kmsg.DescribeConfigsRequestResource{
+					{ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: name}}})
 			c.expect("settings of "+name, configs.Resources[0].ErrorCode, kerr.InvalidTopicException)
 		}
 	})
@@ -92,7 +94,8 @@ func TestAllTopicsShareOneLimitOfPartitions(t *testing.T) {
 func TestContractSettingsThatWouldStopTheBrokerAreRefused(t *testing.T) {
 	onBothBrokers(t, func(c *contract) {
 		change := []kadm.AlterConfig{{Name: "offsets.retention.check.interval.ms", Value: new("0")}}
-		if err := must(c.adm.ValidateAlterBrokerConfigs(c.ctx, change))(c.T)[0].Err; !errors.Is(err, kerr.InvalidRequest) {
+		err := must(c.adm.ValidateAlterBrokerConfigs(c.ctx, change))(c.T)[0].Err
+		if !errors.Is(err, kerr.InvalidRequest) {
 			c.Errorf("a broker setting: %v", err)
 		}
 		change = []kadm.AlterConfig{{Name: "max.message.bytes", Value: new("1MB")}}
@@ -131,7 +134,8 @@ func encodedRecord(value []byte) []byte {
 func (c *contract) writeBatches(transactionalID *string, batches ...[]byte) map[int32]int16 {
 	topic := kmsg.ProduceRequestTopic{Topic: c.name, TopicID: c.topicID}
 	for i, batch := range batches {
-		topic.Partitions = append(topic.Partitions, kmsg.ProduceRequestTopicPartition{Partition: int32(i), Records: batch})
+		topic.Partitions = append(topic.Partitions,
+			kmsg.ProduceRequestTopicPartition{Partition: int32(i), Records: batch})
 	}
 	resp := ask[*kmsg.ProduceResponse](c, &kmsg.ProduceRequest{TransactionID: transactionalID, Acks: -1,
 		TimeoutMillis: 30_000, Topics: []kmsg.ProduceRequestTopic{topic}})
@@ -229,7 +233,8 @@ func TestRequestsBeyondTheLimitsOnlyCloseTheirConnection(t *testing.T) {
 	frames := map[string][]byte{
 		"a list of millions of entries": withSize(append(manyTopics, make([]byte, claimed)...)),
 		"a client id that is too long":  frameOf(join, 4, strings.Repeat("c", maxString)),
-		"a name that grows when stored": frameOf(&kmsg.OffsetCommitRequest{Group: strings.Repeat("\xff", 20_000)}, 2, ""),
+		"a name that grows when stored": frameOf(
+			&kmsg.OffsetCommitRequest{Group: strings.Repeat("\xff", 20_000)}, 2, ""),
 		"an endless range of offsets": frameOf(&kmsg.ShareAcknowledgeRequest{Topics: []kmsg.ShareAcknowledgeRequestTopic{{
 			Partitions: []kmsg.ShareAcknowledgeRequestTopicPartition{{
 				AcknowledgementBatches: []kmsg.ShareAcknowledgeRequestTopicPartitionAcknowledgementBatch{
@@ -277,7 +282,8 @@ func TestAFolderWithUnusableTopicsAndSettingsStarts(t *testing.T) {
 		must(adm.CommitOffsets(t.Context(), group, at))(t)
 	}
 	must(adm.AlterBrokerConfigs(t.Context(), []kadm.AlterConfig{
-		{Name: "offsets.retention.check.interval.ms", Value: new("0")}, {Name: "message.max.bytes", Value: new("5000000")},
+		{Name: "offsets.retention.check.interval.ms", Value: new("0")},
+		{Name: "message.max.bytes", Value: new("5000000")},
 	}))(t)
 	for name, partitions := range map[string]int32{"": 1, "wide": maxPartitions + 1} {
 		if err := released.CreateTopic(name, partitions, nil); err != nil {

@@ -66,7 +66,7 @@ func checkPartitions(count int32) *refusal {
 	if count >= -1 {
 		return nil
 	}
-	return refuse(kerr.InvalidPartitions, "invalid number of partitions %d: use at least 1, or -1 for the default", count)
+	return refuse(kerr.InvalidPartitions, "invalid partition count %d: use at least 1, or -1 for the default", count)
 }
 
 // unknownTopicCode corrects the error for a topic that doesn't exist. Clients wait for an unknown topic to appear, but

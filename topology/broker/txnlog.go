@@ -325,7 +325,8 @@ func offsetsOf(producer reflect.Value) (all []stagedOffset) {
 		}
 	}
 	slices.SortFunc(all, func(a, b stagedOffset) int {
-		return cmp.Or(cmp.Compare(a.Group, b.Group), cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
+		return cmp.Or(cmp.Compare(a.Group, b.Group), cmp.Compare(a.Topic, b.Topic),
+			cmp.Compare(a.Partition, b.Partition))
 	})
 	return all
 }
