@@ -10,6 +10,7 @@ import (
 	"github.com/cespare/xxhash/v2"
 	"github.com/danielgtaylor/huma/v2"
 
+	"weir/internal/support/rawjson"
 	"weir/views/query"
 	"weir/views/route"
 )
@@ -29,6 +30,9 @@ type answer struct {
 	isPartial, isUnsettled bool
 	isLoading              bool
 }
+
+// isRefused reports whether the answer is only a refusal for lack of memory.
+func (a *answer) isRefused() bool { return a.rows == nil && a.status == http.StatusTooManyRequests }
 
 // responseState is the field response of a frame.
 type responseState struct {
@@ -58,9 +62,9 @@ func nextAnswer(last *answer, r route.Response, s shape, clocks []string, askedA
 		return failedAnswer(last, r)
 	}
 	var meta query.Meta
-	_ = json.Unmarshal(field(r.Body, "meta"), &meta) // many responses have none
+	_ = json.Unmarshal(rawjson.Field(r.Body, "meta"), &meta) // many responses have none
 	h := xxhash.New()
-	hashWithout(h, r.Body, slices.Concat(metaClocks, clocks))
+	rawjson.HashWithout(h, r.Body, slices.Concat(metaClocks, clocks))
 	if meta.Watermark != nil {
 		fmt.Fprint(h, meta.Watermark.Truncate(quarterHour).Unix())
 	}

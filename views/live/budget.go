@@ -58,24 +58,6 @@ func (q *question) charge(e effort, next *answer, now time.Time) {
 // isResting reports whether the question must not be asked yet.
 func (q *question) isResting(now time.Time) bool { return q.credit < 0 || now.Before(q.pausedUntil) }
 
-// chooseOwners makes each shared question the business of the subscriber with the least work. Otherwise a client could
-// slow down another's question by following it first. The caller holds r.mu.
-func (r *responses) chooseOwners() {
-	work := map[client]time.Duration{}
-	for _, q := range r.questions {
-		for subscriber := range q.subscribers {
-			work[subscriber] += q.cost + time.Millisecond
-		}
-	}
-	for _, q := range r.questions {
-		for subscriber := range q.subscribers {
-			if q.subscribers[q.owner] == 0 || work[subscriber] < work[q.owner] {
-				q.owner = subscriber
-			}
-		}
-	}
-}
-
 // endLoading asks the questions whose loading seems to be over, whatever they owe. Only asking shows whether the facts
 // are complete too, so each first rests as long as it has worked, up to maxPoll.
 func (r *responses) endLoading(now time.Time) {
@@ -109,7 +91,7 @@ func (r *responses) pay(passed time.Duration, isBacklog bool) {
 		}
 	}
 	r.wasBacklog = isBacklog
-	r.chooseOwners()
+	r.choosePayers()
 	usual := min(maxCredit, maxCreditOfAll/time.Duration(max(1, len(r.questions))))
 	need := func(q *question) time.Duration { return min(usual+q.reserve-q.credit, passed/timePerWorkOfOne) }
 	byOwner := map[client]*account{}

@@ -22,8 +22,9 @@ func (c *cohort) join(s *subscription, epoch string, seq uint64) error {
 	}
 	var err error
 	if !c.loaded || len(c.subs) == 0 {
-		c.payer = s.client.payer()
+		c.joiner = s
 		err = c.refresh()
+		c.joiner = nil
 	}
 	if c.record(s); err != nil && !errors.Is(err, errUnanswered) {
 		return err

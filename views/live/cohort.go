@@ -38,16 +38,16 @@ type cohort struct {
 
 	mu          sync.Mutex
 	loaded      bool
-	abandoned   bool   // its feed panicked
-	isRefused   bool   // no subscriber had memory for its rows
-	payer       string // see client.payer
-	size, grown int    // of its rows when they were last measured, and of the changes since
+	abandoned   bool // its feed panicked
+	isRefused   bool // no subscriber had memory for its rows
+	size, grown int  // of its rows when they were last measured, and of the changes since
 	seq         uint64
 	changed     time.Time       // when the rows of seq were read
 	traced      []*tracing.Push // changes in the rows of seq that no client has got yet
 	history     []step          // the last deltas, oldest first
 	subs        map[*subscription]struct{}
 	joining     int               // clients that have found the cohort, and will join it
+	joiner      *subscription     // the one for which it is being refreshed, before that has joined
 	idleSince   time.Time         // when the last subscriber left
 	snap        []json.RawMessage // pages of the state at seq; nil: not built
 }
@@ -172,31 +172,9 @@ func (c *cohort) awaitTurn(client string) (end func()) {
 	return func() {}
 }
 
-// lightestClient returns the subscriber with the fewest cohorts of its own, in whose turn a refresh waits least.
-func (c *cohort) lightestClient() string {
-	if c.response != nil {
-		return ""
-	}
-	var others []string
-	c.mu.Lock()
-	for s := range c.subs {
-		if s.client.name != c.client {
-			others = append(others, s.client.name)
-		}
-	}
-	c.mu.Unlock()
-	if others == nil {
-		return c.client
-	}
-	c.hub.mu.Lock()
-	defer c.hub.mu.Unlock()
-	made := c.hub.cohortsOf
-	return slices.MinFunc(append(others, c.client), func(a, b string) int { return made[a] - made[b] })
-}
-
 // turn refreshes and, where it is time, publishes.
 func (c *cohort) turn(tell bool) error {
-	defer c.awaitTurn(c.lightestClient())()
+	defer c.awaitTurn(c.turnPayer())()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if len(c.subs) == 0 {
@@ -219,7 +197,7 @@ func (c *cohort) turn(tell bool) error {
 // refresh brings the feed up to date and numbers the change. Caller holds c.mu.
 func (c *cohort) refresh() error {
 	began, shown := time.Now(), c.shown()
-	ops, err := c.feed.Refresh()
+	ops, err := c.refreshFeed()
 	if c.response == nil {
 		c.hub.stats.refresh.Observe(time.Since(began).Seconds())
 	} else {

@@ -127,7 +127,7 @@ func (c *conn) enqueue(frames ...*frame) bool {
 	}
 	isFull := len(c.queue) > 0 &&
 		(len(c.queue)+len(frames) > c.hub.limits.QueueFrames || c.queued+size > c.hub.limits.QueueBytes)
-	if isFull || !c.hold(memoryOf(frames)) {
+	if isFull || !c.holdFrames(frames) {
 		if !c.behind {
 			c.behind, c.behindSince = true, time.Now()
 		}

@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"weir/internal/dev/testkit/livetest"
 	"weir/internal/dev/testkit/tier"
 	"weir/internal/support/fair"
 	"weir/views/live"
@@ -42,7 +43,7 @@ func TestOneClientGetsOnlyItsShareOfMemory(t *testing.T) {
 		large := strings.Repeat("x", 200<<10)
 		requests := s.many(20, func(p *stub) { p.body = large })
 		greedy, statuses := s.followAs("greedy"), map[int]int{}
-		for _, request := range requests { // one at a time, because frames that wait to be written take memory too
+		for _, request := range requests {
 			must(t, greedy.Follow(request))
 			tier.Until(t, "an answer to "+request, func() bool { return greedy.State(request).Status != 0 })
 			statuses[greedy.State(request).Status]++
@@ -76,12 +77,7 @@ func checkStuckConnections(t *testing.T, pause time.Duration) {
 		reader, all := s.followAs("ann"), make([]*client, 8)
 		synctest.Wait() // the reader's hello would be refused once the others have filled the share
 		for i := range all {
-			stuck := clientOn(t, s.pipe(t))
-			stuck.send(map[string]any{"type": "hello", "token": "ann"})
-			if _, _, err := stuck.ws.ReadMessage(); err != nil { // the welcome, and nothing after it
-				t.Fatal(err)
-			}
-			all[i] = stuck
+			all[i] = s.stuckAs(t, "ann")
 		}
 		for _, stuck := range all {
 			stuck.sub("a", figure, 100, nil)
@@ -103,46 +99,140 @@ func checkStuckConnections(t *testing.T, pause time.Duration) {
 	})
 }
 
-func TestASlowConnectionIsCutForOthersOnlyIfAllMemoryIsShort(t *testing.T) {
-	for name, isShort := range map[string]bool{"one share is full": false, "the total is short": true} {
+// stuckAs returns a connection that has read its welcome, and reads nothing more by itself.
+func (s *site) stuckAs(t *testing.T, name string) *client {
+	c := clientOn(t, s.pipe(t))
+	c.send(map[string]any{"type": "hello", "token": name})
+	_, _, err := c.ws.ReadMessage()
+	must(t, err)
+	return c
+}
+
+// isCut reads up to a frame of some size, and reports whether the connection ends first.
+func (c *client) isCut(size int) bool {
+	for {
+		if _, data, err := c.ws.ReadMessage(); err != nil || len(data) >= size {
+			return err != nil
+		}
+	}
+}
+
+// leaveFree takes all but some of the budget, as other clients would.
+func leaveFree(t *testing.T, bytes int) {
+	others := fair.Memory.Passing()
+	used, total := fair.Memory.Usage()
+	others.Resize("", total-used-bytes)
+	t.Cleanup(others.Release)
+}
+
+func TestAClientOverItsShareCutsOffNobodyElse(t *testing.T) {
+	for name, free := range map[string]int{"the total is short": 1 << 20, "the wall is over its share too": 100 << 10} {
 		t.Run(name, func(t *testing.T) {
 			withBudget(t, 8<<20)
 			inSite(t, func(t *testing.T, s *site) {
 				s.set("a", strings.Repeat("x", 50<<10))
-				wall := clientOn(t, s.pipe(t))
-				wall.send(map[string]any{"type": "hello", "token": "wall"})
-				_, _, err := wall.ws.ReadMessage() // the welcome
-				must(t, err)
-				large := strings.Repeat("x", 200<<10)
-				requests, greedy := s.many(30, func(p *stub) { p.body = large }), s.followAs("greedy")
-				ask := func(requests []string, pause time.Duration) { // in turn; how many fit at once is up to chance
-					for _, request := range requests {
-						_ = greedy.Follow(request) // without memory even for the refusals, the server closes it
-						time.Sleep(pause)
-					}
-				}
-				ask(requests[:20], 100*time.Millisecond)
-				isRefused := func(r string) bool { return greedy.State(r).Status == http.StatusTooManyRequests }
-				if !slices.ContainsFunc(requests, isRefused) {
-					t.Fatal("the greedy client's share isn't full")
+				wall, large := s.stuckAs(t, "wall"), strings.Repeat("x", 200<<10)
+				requests := s.many(30, func(p *stub) { p.body = large })
+				greedy := s.followAs("greedy", requests[:20]...)
+				if statuses := statusesOf(greedy, requests[:20]); statuses[http.StatusTooManyRequests] == 0 {
+					t.Fatalf("the greedy client's share isn't full: %v", statuses)
 				}
 				wall.sub("a", figure, 100, nil)
 				time.Sleep(time.Second)
-				if others := fair.Memory.Passing(); isShort {
-					used, total := fair.Memory.Usage()
-					others.Resize("", total-used-total/8)
-					defer others.Release()
+
+				leaveFree(t, free)
+				for _, request := range requests[20:] {
+					_ = greedy.Follow(request) // without memory even for the refusals, the server closes it
+					time.Sleep(time.Second)
 				}
-				ask(requests[20:], time.Second)
-				for data := []byte(nil); err == nil && len(data) < 50<<10; {
-					_, data, err = wall.ws.ReadMessage()
-				}
-				if isCut := err != nil; isCut != isShort {
-					t.Errorf("reading the wall's snapshot after 11 s: %v", err)
+				if wall.isCut(50 << 10) {
+					t.Error("the wall was cut off")
 				}
 			})
 		})
 	}
+}
+
+func TestAStuckClientOverItsShareMakesWayForASmallerOne(t *testing.T) {
+	withBudget(t, 8<<20)
+	inSite(t, func(t *testing.T, s *site) {
+		s.set("a", strings.Repeat("x", 500<<10))
+		s.set("b", strings.Repeat("x", 50<<10))
+		stuck := s.stuckAs(t, "greedy")
+		stuck.sub("a", figure, 100, nil)
+		time.Sleep(time.Second)
+
+		leaveFree(t, 300<<10)
+		wall := s.followAs("wall", "/v1/figures/b")
+		time.Sleep(5 * time.Second)
+		if got := wall.State("/v1/figures/b"); got.Status != http.StatusOK || !stuck.isCut(500<<10) {
+			t.Errorf("the wall gets %d %s, or the stuck client is still there", got.Status, got.Problem)
+		}
+	})
+}
+
+func statusesOf(c *livetest.Client, requests []string) map[int]int {
+	statuses := map[int]int{}
+	for _, request := range requests {
+		statuses[c.State(request).Status]++
+	}
+	return statuses
+}
+
+func TestSubscriptionsAtOnceGetAsManyAsInTurn(t *testing.T) {
+	for _, size := range []int{100 << 10, 200 << 10, 450 << 10} {
+		var answered []int
+		for _, pause := range []time.Duration{time.Second, 0} {
+			t.Run(fmt.Sprint(size, " bytes every ", pause), func(t *testing.T) {
+				withBudget(t, 8<<20)
+				inSite(t, func(t *testing.T, s *site) {
+					large := strings.Repeat("x", size)
+					requests := s.many(20, func(p *stub) { p.body, p.cost = large, 10*time.Millisecond })
+					c := s.followAs("ann")
+					for _, request := range requests {
+						must(t, c.Follow(request))
+						time.Sleep(pause)
+					}
+					time.Sleep(5 * time.Second)
+					statuses := statusesOf(c, requests)
+					if statuses[http.StatusOK]+statuses[http.StatusTooManyRequests] != 20 || c.Err() != nil {
+						t.Errorf("the subscriptions have the statuses %v: %v", statuses, c.Err())
+					}
+					answered = append(answered, statuses[http.StatusOK])
+				})
+			})
+		}
+		t.Logf("%d bytes: %v", size, answered)
+		if len(answered) == 2 && (answered[0] == 0 || answered[1] != answered[0]) {
+			t.Errorf("of %d bytes, %d fit in turn and %d at once", size, answered[0], answered[1])
+		}
+	}
+}
+
+func TestASharedSubscriptionIsPaidByAClientWithRoom(t *testing.T) {
+	withBudget(t, 8<<20)
+	inSite(t, func(t *testing.T, s *site) {
+		large := strings.Repeat("x", 200<<10)
+		requests := s.many(8, func(p *stub) { p.body = large })
+		greedy := s.followAs("greedy", requests...)
+		refused := requests[slices.IndexFunc(requests, func(r string) bool { return greedy.State(r).Status != 200 })]
+		before, _ := fair.Memory.Held("greedy")
+
+		wall := s.followAs("wall", refused)
+		time.Sleep(3 * time.Second)
+		after, _ := fair.Memory.Held("greedy")
+		if wall.State(refused).Body() != large || greedy.State(refused).Body() != large || after > before {
+			t.Errorf("the wall gets %s, and the other holds %d bytes more", wall.State(refused).Problem, after-before)
+		}
+
+		greedy.Close()
+		s.followAs("ann", refused)
+		wall.Close()
+		time.Sleep(10 * time.Second)
+		if held, _ := fair.Memory.Held("wall"); held != 0 {
+			t.Errorf("the wall has left, and still pays for %d bytes", held)
+		}
+	})
 }
 
 func TestALargeDeltaIsNotCopiedForEachSubscription(t *testing.T) {

@@ -59,8 +59,11 @@ type Hub struct {
 	pending   *pending
 	slots     *fair.Slots // how many cohorts may read rows at once
 	memory    *fair.Budget
-	shortAt   sync.Map // payer or everybody → when it last found no memory
+	shortAt   sync.Map   // payer → its last shortage
+	admitting sync.Mutex // see reserveNew; only the budget's lock is taken under it
 	epoch     string
+	// waitedInVain is like shortAt, for awaitRoom.
+	waitedInVain sync.Map
 	// spreading is held by the cohort that gives its subscribers a frame: one after the other they are quick, all at once each is as
 	// slow as all together. It is taken after cohort.mu.
 	spreading sync.Mutex
@@ -253,7 +256,7 @@ func (h *Hub) cohort(feed Feed, interval time.Duration, of client, epoch string,
 	h.cohortsOf[of.name]++
 	ctx, cancel := context.WithCancel(h.ctx)
 	c := &cohort{hub: h, key: key, client: of.name, epoch: fmt.Sprintf("%s-%d", h.epoch, h.made), interval: interval,
-		feed: feed, response: response, private: private, joining: 1, memory: memory, payer: of.payer(),
+		feed: feed, response: response, private: private, joining: 1, memory: memory,
 		wake: make(chan struct{}, 1), cancel: cancel, subs: map[*subscription]struct{}{}, idleSince: time.Now()}
 	_, c.telling = feed.(Telling)
 	c.metrics, _ = feed.(*metricFeed)

@@ -1,7 +1,9 @@
 package live
 
 import (
+	"context"
 	"encoding/json"
+	"errors"
 	"maps"
 	"net/url"
 	"slices"
@@ -10,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"weir/internal/support/fair"
 	"weir/topology/event"
 	"weir/topology/metric"
 	"weir/views/query"
@@ -64,6 +67,9 @@ func (m MetricTopics) parse(name string, filter map[string][]string) (*query.Que
 }
 
 func asProblem(err error) error {
+	if errors.Is(err, fair.ErrNoMemory) {
+		return errNoMemory()
+	}
 	if p, ok := query.IsParam(err); ok {
 		title := "Bad parameter"
 		if p.Status == 404 {
@@ -150,12 +156,15 @@ func (f *metricFeed) bucket(group string) (query.Bucket, bool) {
 	return query.Bucket{Window: window, Start: event.UnixMilli(t.UnixMilli())}, true
 }
 
-func (f *metricFeed) Refresh() ([]Op, error) {
+func (f *metricFeed) Refresh() ([]Op, error) { return f.refreshFor(context.Background()) }
+
+// refreshFor is like Refresh, and charges a table that it loads to the request of ctx.
+func (f *metricFeed) refreshFor(ctx context.Context) ([]Op, error) {
 	f.mu.Lock()
 	dirty, all := f.dirty, f.all || f.table == nil
 	f.dirty, f.all = nil, false
 	f.mu.Unlock()
-	ops, err := f.refresh(dirty, all)
+	ops, err := f.refresh(ctx, dirty, all)
 	if err != nil { // the state may be half renewed: read everything next time
 		f.mu.Lock()
 		f.all = true
@@ -165,7 +174,7 @@ func (f *metricFeed) Refresh() ([]Op, error) {
 	return ops, nil
 }
 
-func (f *metricFeed) refresh(dirty map[query.Bucket]struct{}, all bool) ([]Op, error) {
+func (f *metricFeed) refresh(ctx context.Context, dirty map[query.Bucket]struct{}, all bool) ([]Op, error) {
 	if set := f.topics.Catalogue.Set(); set != f.of { // the metric may be another now, or gone
 		q, err := f.topics.parse(f.query.Load().Def.Name, f.filter)
 		if err != nil {
@@ -182,7 +191,7 @@ func (f *metricFeed) refresh(dirty map[query.Bucket]struct{}, all bool) ([]Op, e
 	before := f.fresh.Watermark
 	touched := map[query.Bucket]struct{}{}
 	if all {
-		t, err := query.Load(q, f.src, plan)
+		t, err := query.Load(q, query.ChargedTo(ctx, f.src), plan)
 		if err != nil {
 			return nil, err
 		}

@@ -3,12 +3,13 @@ package live
 import (
 	"bytes"
 	"encoding/json"
-	"iter"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/cespare/xxhash/v2"
+
+	"weir/internal/support/rawjson"
 )
 
 // A response is cut into parts, so that a delta has only those that differ. docs/live.md says how clients join them.
@@ -47,7 +48,7 @@ var pointerEscapes = strings.NewReplacer("~", "~0", "/", "~1")
 // addObject leaves null in the place of each large field, so that the fields keep their order.
 func (p parts) addObject(key string, object []byte) {
 	var small, large [][]byte
-	for name, value := range members(object) {
+	for name, value := range rawjson.Members(object) {
 		if len(value) > partBytes {
 			inner := key + "/" + pointerEscapes.Replace(name)
 			p.add(inner, value)
@@ -81,7 +82,7 @@ func (p parts) addArray(key string, array []byte) {
 			p[keys[len(keys)-1]], run = enclose("{}", [][]byte{member("value", enclose("[]", run))}), nil
 		}
 	}
-	for item := range items(array) {
+	for item := range rawjson.Items(array) {
 		id, isLarge := identityOf(item), len(item) > partBytes && item[0] == '{'
 		if isLarge || id%meanRun == 0 || len(run) == maxRun {
 			endRun()
@@ -107,101 +108,13 @@ func identityOf(item []byte) uint32 {
 		return uint32(xxhash.Sum64(item))
 	}
 	var id uint64
-	for name, value := range members(item) {
+	for name, value := range rawjson.Members(item) {
 		if id != 0 && name != "labels" {
 			break
 		}
 		id += xxhash.Sum64(value)
 	}
 	return uint32(id)
-}
-
-// hashWithout hashes a value, except for the fields at the paths, such as meta.as_of. Paths pass through arrays.
-func hashWithout(h *xxhash.Digest, value []byte, paths []string) {
-	_, _ = h.Write(value[:1]) // a hash takes everything
-	switch {
-	case len(paths) > 0 && value[0] == '[':
-		for item := range items(value) {
-			hashWithout(h, item, paths)
-		}
-	case len(paths) > 0 && value[0] == '{':
-		for name, field := range members(value) {
-			var below []string
-			for _, path := range paths {
-				if first, rest, _ := strings.Cut(path, "."); first == name {
-					below = append(below, rest)
-				}
-			}
-			if !slices.Contains(below, "") {
-				_, _ = h.WriteString(name + ":")
-				hashWithout(h, field, below)
-			}
-		}
-	default:
-		_, _ = h.Write(value)
-	}
-	_, _ = h.WriteString(",")
-}
-
-// items yields the values in an array, or the names and values of an object in turn.
-func items(container []byte) iter.Seq[[]byte] {
-	return func(yield func([]byte) bool) {
-		if len(container) <= len("[]") || container[0] != '[' && container[0] != '{' {
-			return
-		}
-		start, depth := 1, 0
-		for i := 1; i < len(container); i++ {
-			switch c := container[i]; c {
-			case '"':
-				for i++; container[i] != '"'; i++ {
-					if container[i] == '\\' {
-						i++
-					}
-				}
-			case '[', '{':
-				depth++
-			case ']', '}', ',', ':':
-				if depth == 0 {
-					if !yield(container[start:i:i]) {
-						return
-					}
-					start = i + 1
-				} else if c == ']' || c == '}' {
-					depth--
-				}
-			}
-		}
-	}
-}
-
-// members yields an object's fields. Names have no quotes, but are still escaped.
-func members(object []byte) iter.Seq2[string, []byte] {
-	return func(yield func(string, []byte) bool) {
-		if !bytes.HasPrefix(object, []byte("{")) {
-			return
-		}
-		var name []byte
-		for item := range items(object) {
-			if name == nil {
-				name = item
-				continue
-			}
-			if !yield(string(name[1:len(name)-1]), item) {
-				return
-			}
-			name = nil
-		}
-	}
-}
-
-// field returns the value of an object's field, or nil.
-func field(object []byte, wanted string) []byte {
-	for name, value := range members(object) {
-		if name == wanted {
-			return value
-		}
-	}
-	return nil
 }
 
 func member(name string, value []byte) []byte { return append([]byte(`"`+name+`":`), value...) }

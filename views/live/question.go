@@ -45,7 +45,9 @@ type question struct {
 	trail   *query.Trail // what the answer has read; nil if it has to be asked anyway
 
 	subscribers map[client]int // how many subscriptions each client has
-	owner       client         // whose shares of time and memory it uses
+	owner       client         // whose share of time it uses
+	prepaid     *cohort        // see isPrepaid
+	hasNewPayer bool           // it was refused for lack of memory, but has a new subscriber since
 
 	dueSince    time.Time // zero unless it has to be asked
 	behindSince time.Time // the answer lacks changes from then on; zero if it is current
@@ -60,6 +62,7 @@ type question struct {
 	credit      time.Duration // it rests while this is negative
 	pausedUntil time.Time     // see maxPause
 	reserve     time.Duration // how much more credit it may keep than others
+	refusals    int           // how often its first request has found no memory
 	isSlowed    bool          // it was late, and had to rest again
 }
 
@@ -123,10 +126,9 @@ func (q *question) outdatedSince(now time.Time) time.Time {
 // follow answers a question until ctx ends. The first request waits in its client's queue, like a GET. The others are
 // paid from the budget.
 func (r *responses) follow(ctx context.Context, q *question) {
-	for !r.askFirst(ctx, q) {
-		if !retry.Pause(ctx, time.Second) {
-			return
-		}
+	r.askFirst(ctx, q)
+	for r.answerOf(q) == nil && ctx.Err() == nil {
+		r.askAlone(ctx, q)
 	}
 	for {
 		select {
@@ -148,17 +150,38 @@ func (r *responses) follow(ctx context.Context, q *question) {
 	}
 }
 
-func (r *responses) askFirst(ctx context.Context, q *question) bool {
-	r.mu.Lock()
-	asker := q.asker
-	r.mu.Unlock()
-	done, err := q.request.Admit(ctx, asker)
-	if err != nil { // others may share the question, so they don't get this client's 429
-		return false
+// askFirst asks a question in its client's queue. Others may share the question, so if that queue is full, it waits
+// rather than give them this client's 429.
+func (r *responses) askFirst(ctx context.Context, q *question) {
+	for {
+		r.mu.Lock()
+		asker := q.asker
+		r.mu.Unlock()
+		if done, err := q.request.Admit(ctx, asker); err == nil {
+			defer done()
+			r.ask(ctx, q, nil)
+			return
+		}
+		if !retry.Pause(ctx, time.Second) {
+			return
+		}
 	}
-	defer done()
-	r.ask(ctx, q, nil)
-	return true
+}
+
+// askAlone repeats a first request that found no memory, once its client's frames and other requests are out of the
+// way. A client's questions do so one by one, so that as many get an answer as if they had come in turn.
+func (r *responses) askAlone(ctx context.Context, q *question) {
+	r.mu.Lock()
+	payer := q.payer()
+	r.mu.Unlock()
+
+	end, ok := r.retries.await(ctx, payer.name)
+	if !ok {
+		return
+	}
+	defer end()
+	r.hub.awaitRoom(ctx, payer.name)
+	r.askFirst(ctx, q)
 }
 
 // trustedTrail returns the trail that can spare a request, or nil. Answers also depend a little on the time, so a trail
@@ -180,9 +203,10 @@ func (r *responses) ask(ctx context.Context, q *question, in *lane) {
 	m.resume()
 	r.mu.Lock()
 	last, askedAt, watermark := q.answer, time.Now(), r.watermark
-	trail := q.trustedTrail(askedAt)
+	trail, payer := q.trustedTrail(askedAt), q.payer()
 	q.dueSince, q.isAsking, q.mustAsk = time.Time{}, true, false
 	r.mu.Unlock()
+	crowdedOut := r.hub.memory.CrowdedOut(payer.name)
 
 	var next *answer // stays nil if the request is spared
 	if panics.Contain(r.hub.log, panics.Live, func() {
@@ -192,7 +216,7 @@ func (r *responses) ask(ctx context.Context, q *question, in *lane) {
 			return
 		}
 		ctx, trail = r.kept.Follow(ctx)
-		ctx, end := r.hub.memory.Begin(ctx, m.client)
+		ctx, end := r.hub.memory.BeginShared(ctx, m.client, payer.name)
 		defer end()
 		next = nextAnswer(last, q.request.Ask(ctx), q.shape, q.request.Clocks, askedAt)
 	}) {
@@ -220,6 +244,14 @@ func (r *responses) ask(ctx context.Context, q *question, in *lane) {
 	q.isAsking, q.answeredAt, q.readsFacts = false, now, spent.hasWaited
 	q.isSlowed = q.isResting(now) && last != nil && !q.answer.state.OutdatedSince.IsZero()
 	next = r.limit(q, next, now)
+	if last == nil && next.isRefused() {
+		q.refusals++
+		wasCrowdedOut := r.hub.memory.CrowdedOut(payer.name) != crowdedOut
+		if q.refusals == 1 || wasCrowdedOut && q.refusals < maxRefusals {
+			return // see askAlone
+		}
+	}
+	q.hasNewPayer = q.hasNewPayer && next.isRefused() && q.payer() != payer // it may have come during this request
 	if last != nil && next.sum != last.sum && (q.request.Follows&route.OnTimer != 0 || next.isUnsettled) {
 		q.changedAt = now
 	}
@@ -245,9 +277,12 @@ func (r *responses) limit(q *question, a *answer, now time.Time) *answer {
 	case a.bytes > maxResponseBytes:
 		failed = withProblem(failed, http.StatusUnprocessableEntity, fmt.Sprintf("a followed response can have at most "+
 			"%d MiB; use a shorter range, a filter or a lower limit", maxResponseBytes>>20))
-	case (q.answer == nil || a.memory() != q.answer.memory()) && !r.hub.reserve(q.memory, q.owner.payer(), a.memory()):
+	case a.rows != nil && !r.reserve(q, a):
 		failed = withProblem(failed, http.StatusTooManyRequests, noMemory)
-	case !isPassing(a.status) || a.rows == nil || now.Sub(q.behindSince) < keepFailedFor:
+	case a.rows == nil:
+		q.memory.Release()
+		return a
+	case !isPassing(a.status) || now.Sub(q.behindSince) < keepFailedFor:
 		return a
 	}
 	if q.memory.Release(); q.answer != nil && q.answer.rows == nil {
@@ -265,7 +300,7 @@ func (r *responses) show(q *question, a *answer, now time.Time) {
 		q.answer = new(*a)
 		q.answer.state.OutdatedSince = since
 	}
-	if q.answer != last {
+	if q.answer != last || q.answer.isRefused() && !q.isAsking { // new subscribers may be waiting for a refusal
 		for c := range q.cohorts {
 			c.nudge()
 		}

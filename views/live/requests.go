@@ -75,16 +75,27 @@ func (c *conn) welcome() {
 
 // subscribe makes a subscription or tells why not.
 func (c *conn) subscribe(f *clientFrame) {
+	hadMasks, err := c.trySubscribe(f)
+	if isNoMemory(err) { // the snapshots of the subscriptions before may be in the way
+		c.hub.awaitRoom(c.hub.ctx, c.client().payer())
+		hadMasks, err = c.trySubscribe(f)
+	}
+	if err != nil {
+		c.refuse(f.ID, err, hadMasks)
+	}
+}
+
+// trySubscribe makes a subscription, or returns why it can't, and whether the filter had masks. After a panic it
+// returns no error, because the connection is closed.
+func (c *conn) trySubscribe(f *clientFrame) (hadMasks bool, _ error) {
 	filter := f.filter()
 	isRoute := c.hub.responses.follows(f.Topic, filter)
 	if p := c.may(f.Topic); p != nil && !isRoute { // a route has its own role
-		c.problem(f.ID, p)
-		return
+		return false, p
 	}
 	interval, p := c.check(f)
 	if p != nil {
-		c.problem(f.ID, p)
-		return
+		return false, p
 	}
 	var epoch string
 	var seq uint64
@@ -94,17 +105,15 @@ func (c *conn) subscribe(f *clientFrame) {
 	asker := c.asker()
 	private := c.hub.private != nil && c.hub.private.From(asker.Who)
 	if private && !isRoute && c.hub.private.Guesses != nil && c.hub.private.Guesses(filter) {
-		c.problem(f.ID, &Problem{Title: "Forbidden", Status: 403, Param: "where",
-			Detail: "your role can filter personal data only by its mask"})
-		return
+		return false, &Problem{Title: "Forbidden", Status: 403, Param: "where",
+			Detail: "your role can filter personal data only by its mask"}
 	}
-	hadMasks := private && !isRoute && c.hub.private.Reveal(filter)
+	hadMasks = private && !isRoute && c.hub.private.Reveal(filter)
 	by := c.client()
 	if !c.hub.subsOf.take(by, c.hub.limits.PerClient) {
-		c.problem(f.ID, &Problem{Title: "Too many subscriptions", Status: 429,
+		return false, &Problem{Title: "Too many subscriptions", Status: 429,
 			Detail: fmt.Sprintf("a client can have at most %d subscriptions across all its connections",
-				c.hub.limits.PerClient)})
-		return
+				c.hub.limits.PerClient)}
 	}
 	var co *cohort
 	var err error
@@ -122,12 +131,11 @@ func (c *conn) subscribe(f *clientFrame) {
 		}
 	}) {
 		c.hub.subsOf.release(by)
-		return
+		return hadMasks, nil
 	}
 	if err != nil {
 		c.hub.subsOf.release(by)
-		c.refuse(f.ID, err, hadMasks)
-		return
+		return hadMasks, err
 	}
 	s := &subscription{id: f.ID, conn: c, client: by, cohort: co, masks: hadMasks}
 	c.mu.Lock()
@@ -137,14 +145,13 @@ func (c *conn) subscribe(f *clientFrame) {
 	c.hub.responses.count(s, 1)
 	if co.contain(func() { err = co.join(s, epoch, seq) }) {
 		c.closeFailed()
-		return
+		return hadMasks, nil
 	}
 	if err != nil {
 		c.release(s)
 		co.leave(s)
 		co.dropRefused()
-		c.refuse(f.ID, err, hadMasks)
-		return
+		return hadMasks, err
 	}
 	if c.hub.told != nil && co.response == nil {
 		if hadMasks && c.hub.private.Audited != nil {
@@ -153,6 +160,7 @@ func (c *conn) subscribe(f *clientFrame) {
 		}
 		c.hub.told(asker.Who, c.address, f.Topic, filter)
 	}
+	return hadMasks, nil
 }
 
 // filter returns a copy of the frame's filter.

@@ -2,7 +2,6 @@ package live
 
 import (
 	"context"
-	"net/http"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -35,6 +34,7 @@ type responses struct {
 	cheap, costly *lane
 	refreshing    atomic.Int32 // cheap questions that are being asked
 	kept          query.Kept
+	retries       turns // see askAlone
 
 	mu        sync.Mutex
 	questions map[string]*question
@@ -163,6 +163,9 @@ func (r *responses) leave(c *cohort) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	q := c.response.question
+	if q.prepaid == c {
+		q.prepaid = nil
+	}
 	if delete(q.cohorts, c); len(q.cohorts) > 0 {
 		return
 	}
@@ -182,14 +185,19 @@ func (r *responses) count(s *subscription, change int) {
 	if q.subscribers[by] += change; q.subscribers[by] == 0 {
 		delete(q.subscribers, by)
 	}
-	isUnanswered := q.answer == nil || q.answer.status == http.StatusTooManyRequests
-	if isUnanswered && change > 0 && q.subscribers[by] == 1 {
-		q.owner = by // the first subscriber may have no room for it
+	isNew := change > 0 && q.subscribers[by] == 1
+	if isNew && q.answer != nil && q.answer.isRefused() { // this one may have room for it
+		q.hasNewPayer = true
+		q.mark(time.Now())
 	}
 }
 
+// answerOf returns what a question's subscribers may see, or nil if they have to wait.
 func (r *responses) answerOf(q *question) *answer {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	if q.hasNewPayer {
+		return nil
+	}
 	return q.answer
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"weir/internal/support/rawjson"
 	"weir/topology/metric"
 	"weir/views/query"
 )
@@ -47,7 +48,7 @@ func (s shape) rows(body []byte) (rows map[string]json.RawMessage, info json.Raw
 	rows = map[string]json.RawMessage{}
 	by := []string{}
 	var window string
-	_ = json.Unmarshal(field(body, "window"), &window) // the facts have none
+	_ = json.Unmarshal(rawjson.Field(body, "window"), &window) // the facts have none
 	add := func(row []byte) error {
 		var of struct {
 			Start  *time.Time
@@ -61,14 +62,14 @@ func (s shape) rows(body []byte) (rows map[string]json.RawMessage, info json.Raw
 		rows[rowKey(window, of.Start, by, of.Labels)] = row
 		return nil
 	}
-	for row := range items(field(body, "rows")) {
+	for row := range rawjson.Items(rawjson.Field(body, "rows")) {
 		if err := add(slices.Clone(row)); err != nil {
 			return nil, nil, err
 		}
 	}
-	for series := range items(field(body, "series")) {
+	for series := range rawjson.Items(rawjson.Field(body, "series")) {
 		shared := without(series, "points")
-		for point := range items(field(series, "points")) {
+		for point := range rawjson.Items(rawjson.Field(series, "points")) {
 			if err := add(enclose("{}", append(slices.Clip(shared), point[1:len(point)-1]))); err != nil {
 				return nil, nil, err
 			}
@@ -103,7 +104,7 @@ func labelsInKey(values []string) string {
 
 // without returns an object's members, except the named ones.
 func without(object []byte, names ...string) (rest [][]byte) {
-	for name, value := range members(object) {
+	for name, value := range rawjson.Members(object) {
 		if !slices.Contains(names, name) {
 			rest = append(rest, member(name, value))
 		}

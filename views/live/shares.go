@@ -2,6 +2,7 @@ package live
 
 import (
 	"cmp"
+	"context"
 	"sync"
 )
 
@@ -44,5 +45,26 @@ func (s *shares) release(by client) {
 	defer s.mu.Unlock()
 	if s.of[by.name]--; s.of[by.name] <= 0 {
 		delete(s.of, by.name)
+	}
+}
+
+// turns lets each client do one thing at a time. The zero value is ready to use.
+type turns struct {
+	taken sync.Map // client → a channel that is closed when its turn ends
+}
+
+// await waits for the client's turn, and returns the function that ends it. It returns false if ctx ends first.
+func (t *turns) await(ctx context.Context, client string) (end func(), ok bool) {
+	ended := make(chan struct{})
+	for {
+		other, isTaken := t.taken.LoadOrStore(client, ended)
+		if !isTaken {
+			return func() { t.taken.Delete(client); close(ended) }, true
+		}
+		select {
+		case <-other.(chan struct{}):
+		case <-ctx.Done():
+			return nil, false
+		}
 	}
 }

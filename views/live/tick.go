@@ -74,6 +74,7 @@ func (h *Hub) dropCohorts(now time.Time) {
 		}
 		expired := len(c.subs)+c.joining == 0 && now.Sub(c.idleSince) > c.linger()
 		c.forgetSteps(now)
+		reassign(c.subscribers, c.memory)
 		c.mu.Unlock()
 		if expired {
 			h.drop(c)

@@ -18,7 +18,7 @@ type Answer struct {
 	Kind   metric.Kind `json:"kind"`
 	Unit   string      `json:"unit" doc:"money (minor units of the currency label), seconds, or ratio (0 to 1); otherwise a plain number"`
 	Window string      `json:"window"`
-	Zone   string      `json:"tz,omitempty" doc:"time zone of calendar windows"`
+	Zone   string      `json:"tz,omitempty" doc:"time zone of the request's dates, and of calendar windows"`
 	Series []Series    `json:"series"`
 	Meta   Meta        `json:"meta"`
 
@@ -207,6 +207,7 @@ func (q *Query) read(src Metrics, plan Plan, only []string, a *Answer) (series [
 	if err != nil {
 		return nil, nil, err
 	}
+	defer t.memory.Release()
 	a.Meta.Skipped += t.skipped
 	a.Unsplit, a.Begins = a.Unsplit || t.unsplit, max(a.Begins, q.begins(t.plan))
 	if q.converts {
@@ -216,6 +217,9 @@ func (q *Query) read(src Metrics, plan Plan, only []string, a *Answer) (series [
 		if kept, err = t.keepGreatest(q.SeriesN, only); err != nil {
 			return nil, nil, err
 		}
+	}
+	if err := t.reserveRows(); err != nil {
+		return nil, nil, err
 	}
 	series, err = t.series()
 	return series, kept, err

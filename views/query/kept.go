@@ -164,7 +164,7 @@ func (k *Kept) keep(p *piece, t *Table, history *metric.History, now time.Time) 
 		return
 	}
 	p.table = &Table{plan: Plan{Watermark: t.plan.Watermark}, buckets: t.buckets, groups: t.groups, rowsRead: t.rowsRead,
-		unsplit: t.unsplit, uncut: t.uncut, coverage: t.coverage} // without the query, which may name a customer
+		bytes: t.bytes, unsplit: t.unsplit, uncut: t.uncut, coverage: t.coverage} // no query: it may name a customer
 	p.history, p.expiresAt, p.bytes, k.bytes = history, t.expiresAt, bytes, k.bytes+bytes
 }
 
@@ -209,6 +209,7 @@ func (r keptRows) load(q *Query, plan Plan) (*Table, error) {
 	}
 	for _, s := range plan.Segments {
 		if !s.Window.Fixed() { // its value depends on the watermark
+			t.memory.Release()
 			return r.loadWhole(q, plan)
 		}
 		split := min(max(window.Floor(plan.Watermark, s.Window.Advance), s.From), s.To)
@@ -226,6 +227,7 @@ func (r keptRows) load(q *Query, plan Plan) (*Table, error) {
 	}
 	_, isRefused := IsParam(err)
 	if isRefused || t.rowsRead > MaxRows || t.hasTooManyPoints() { // only the whole shows which limit it breaks first
+		t.memory.Release()
 		return r.loadWhole(q, plan)
 	}
 	if err != nil {
@@ -261,10 +263,11 @@ func (r keptRows) piece(q *Query, key pieceKey, s Segment, at Progress, now time
 	}
 	defer release()
 	read, err := newTable(q, src, plan)
-	if err == nil {
-		err = read.loadPlan()
-	}
 	if err != nil {
+		return nil, err
+	}
+	defer read.memory.Release() // the table that includes it pays from then on
+	if err := read.loadPlan(); err != nil {
 		return nil, err
 	}
 	return read, nil
@@ -272,6 +275,9 @@ func (r keptRows) piece(q *Query, key pieceKey, s Segment, at Progress, now time
 
 // include adds the buckets of a piece. It shares them, unless the query will merge the smaller series.
 func (t *Table) include(piece *Table) error {
+	if err := t.grow(piece.bytes); err != nil {
+		return err
+	}
 	for b, groups := range piece.buckets {
 		if t.buckets[b] = groups; t.q.SeriesN == 0 {
 			continue

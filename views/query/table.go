@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"weir/internal/support/fair"
 	"weir/topology/event"
 	"weir/topology/metric"
 	"weir/topology/table"
@@ -30,6 +31,9 @@ type Table struct {
 	coverage coverage
 	kept     map[string]string // see keep
 
+	bytes  int
+	memory *fair.Tally // see ChargedTo
+
 	rowsRead  int
 	expiresAt event.UnixMilli // the watermark at which the oldest of those rows stop counting
 }
@@ -50,10 +54,11 @@ var (
 // Load answers the query's plan from the rows of src.
 func Load(q *Query, src Metrics, plan Plan) (*Table, error) {
 	t, err := newTable(q, src, plan)
-	if err == nil {
-		err = t.loadPlan()
-	}
 	if err != nil {
+		return nil, err
+	}
+	if err := t.loadPlan(); err != nil {
+		t.memory.Release()
 		return nil, err
 	}
 	return t, t.withoutUncut()
@@ -62,7 +67,7 @@ func Load(q *Query, src Metrics, plan Plan) (*Table, error) {
 // newTable returns an empty table, unless the plan has too many windows.
 func newTable(q *Query, src Metrics, plan Plan) (*Table, error) {
 	t := &Table{q: q, src: src, plan: plan, buckets: map[Bucket]map[string]*group{}, maxRows: MaxRows,
-		expiresAt: endOfTime}
+		expiresAt: endOfTime, memory: tallyFor(src)}
 	if q.converts {
 		t.coverage.missing, t.kept = map[string]bool{}, map[string]string{}
 	}
@@ -163,7 +168,10 @@ func (t *Table) Reload(b Bucket) error {
 }
 
 func (t *Table) drop(b Bucket) {
-	t.groups -= len(t.buckets[b])
+	if groups, ok := t.buckets[b]; ok {
+		t.groups -= len(groups)
+		t.bytes -= bytesOfBucket(groups)
+	}
 	delete(t.buckets, b)
 }
 
@@ -204,7 +212,7 @@ func (t *Table) scan(src Metrics, i int, s Segment, cut *Segment, rows *int) err
 			return errTooManyRows
 		}
 		err := in.row(key, value)
-		if err == nil || errors.Is(err, errTooManyPoints) {
+		if err == nil || errors.Is(err, errTooManyPoints) || errors.Is(err, fair.ErrNoMemory) {
 			return err
 		}
 		t.skipped++
@@ -313,6 +321,7 @@ func (t *Table) add(b Bucket, label []byte, i int, c *table.Cell) (adopted bool,
 	if groups == nil {
 		groups = map[string]*group{}
 		t.buckets[b] = groups
+		t.bytes += bucketBytes
 	}
 	g := groups[string(label)]
 	if g == nil || g.cells[i] == nil {
@@ -326,12 +335,17 @@ func (t *Table) add(b Bucket, label []byte, i int, c *table.Cell) (adopted bool,
 		}
 		g = &group{cells: make([]*table.Cell, len(t.q.terms))}
 		groups[string(label)] = g
+		t.bytes += groupBytes + len(label)
 	}
 	if g.cells[i] == nil {
 		g.cells[i] = c
-		return true, nil
+		return true, t.grow(bytesOfCell(c))
 	}
-	return false, t.q.terms[i].def.Merge(g.cells[i], c)
+	before := bytesOfCell(g.cells[i])
+	if err := t.q.terms[i].def.Merge(g.cells[i], c); err != nil {
+		return false, err
+	}
+	return false, t.grow(bytesOfCell(g.cells[i]) - before)
 }
 
 func (t *Table) hasTooManyPoints() bool {
@@ -392,21 +406,4 @@ func (t *Table) Closing(before event.UnixMilli) ([]Bucket, error) {
 		}
 	}
 	return out, nil
-}
-
-// Bytes estimates the table's memory.
-func (t *Table) Bytes() (bytes int) {
-	const bucketBytes, groupBytes, cellBytes = 300, 100, 250
-	for _, groups := range t.buckets {
-		bytes += bucketBytes
-		for labels, g := range groups {
-			bytes += groupBytes + len(labels)
-			for _, cell := range g.cells {
-				if cell != nil {
-					bytes += cellBytes + len(cell.Distinct) + len(cell.Quantiles) + groupBytes*len(cell.Top)
-				}
-			}
-		}
-	}
-	return bytes
 }

@@ -32,7 +32,7 @@ func (s *Server) Problem(err error) error {
 		return huma.Error503ServiceUnavailable("the request was cancelled")
 	}
 	if errors.Is(err, fair.ErrNoMemory) {
-		return TryAgain(huma.Error429TooManyRequests(fair.ErrNoMemory.Error()))
+		return TryAgain(huma.Error429TooManyRequests(err.Error()))
 	}
 	var stale *query.NotReadyError
 	if errors.As(err, &stale) {

@@ -9,9 +9,10 @@ import (
 	"weir/views/query"
 )
 
-// metrics returns the metrics table for a request. One that is followed reads only the rows that have changed.
+// metrics returns the metrics table for a request, which pays for the memory of what it reads. One that is followed
+// reads only the rows that have changed.
 func (s *Routes) metrics(ctx context.Context) query.Metrics {
-	return query.TrailOf(ctx).Through(s.Metrics)
+	return query.TrailOf(ctx).Through(query.ChargedTo(ctx, s.Metrics))
 }
 
 // runStream runs a query on the metrics. Its result may be shared. A followed request's never is, because it can lack a

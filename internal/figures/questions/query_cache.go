@@ -1,9 +1,11 @@
 package questions
 
 import (
+	"errors"
 	"sync"
 	"time"
 
+	"weir/internal/support/fair"
 	"weir/topology/metric"
 	"weir/views/query"
 )
@@ -43,7 +45,8 @@ func (r *queryCache) get(q *query.Query, shop *query.Shop, p query.Progress,
 	key := cacheKey{q.Def, shop, q.Key()}
 	r.mu.Lock()
 	a := r.entries[key]
-	if a == nil || a.progress != p {
+	isShared := a != nil && a.progress == p
+	if !isShared {
 		if a == nil && len(r.entries) >= cacheMaxEntries {
 			r.mu.Unlock()
 			return run()
@@ -51,7 +54,7 @@ func (r *queryCache) get(q *query.Query, shop *query.Shop, p query.Progress,
 		a = &cacheEntry{progress: p}
 		a.run = sync.OnceValues(func() (*query.Answer, error) {
 			answer, err := run()
-			if err != nil || isLarge(answer) {
+			if err != nil || valuesIn(answer) > cacheMaxPoints {
 				r.forget(key, a)
 			}
 			return answer, err
@@ -63,17 +66,22 @@ func (r *queryCache) get(q *query.Query, shop *query.Shop, p query.Progress,
 		time.AfterFunc(cacheTTL, func() { r.forget(key, a) })
 	}
 	r.mu.Unlock()
-	return a.run()
+
+	answer, err := a.run()
+	if isShared && errors.Is(err, fair.ErrNoMemory) { // that was another request's share
+		return run()
+	}
+	return answer, err
 }
 
-func isLarge(a *query.Answer) bool {
-	values := 0
+// valuesIn counts the points of an answer, and the entries of their top lists.
+func valuesIn(a *query.Answer) (values int) {
 	for _, s := range a.Series {
 		for _, p := range s.Points {
 			values += 1 + len(p.Top)
 		}
 	}
-	return values > cacheMaxPoints
+	return values
 }
 
 func (r *queryCache) forget(key cacheKey, a *cacheEntry) {

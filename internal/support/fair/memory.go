@@ -11,10 +11,14 @@ type Budget struct {
 	mu          sync.Mutex
 	total, used int
 	of          map[string]int
+	passing     map[string]int // the part of each client's bytes that is soon released
+	crowdedOut  map[string]int // see CrowdedOut
 }
 
 // NewBudget returns an unused budget of the given size.
-func NewBudget(bytes int) *Budget { return &Budget{total: bytes, of: map[string]int{}} }
+func NewBudget(bytes int) *Budget {
+	return &Budget{total: bytes, of: map[string]int{}, passing: map[string]int{}, crowdedOut: map[string]int{}}
+}
 
 // SetTotal changes the size. What is already held stays.
 func (b *Budget) SetTotal(bytes int) {
@@ -30,19 +34,29 @@ func (b *Budget) Usage() (used, total int) {
 	return b.used, b.total
 }
 
-// IsShort reports whether the budget itself is running out, rather than one client's share. That takes at least three
-// clients, because two always leave a quarter free.
-func (b *Budget) IsShort() bool {
-	used, total := b.Usage()
-	return total-used < total/4
+// Held returns how many bytes a client holds, and how many of those are soon released.
+func (b *Budget) Held(client string) (all, passing int) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.of[client], b.passing[client]
+}
+
+// CrowdedOut counts the refusals that a client has got while it held other memory that is soon released. If the count
+// changes during an attempt, another may succeed.
+func (b *Budget) CrowdedOut(client string) int {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.crowdedOut[client]
 }
 
 // Passing returns an empty hold for memory that is soon released, such as a response.
-func (b *Budget) Passing() *Hold { return &Hold{budget: b, weight: 2} }
+func (b *Budget) Passing() *Hold { return &Hold{budget: b, weight: passingWeight} }
 
 // Lasting returns an empty hold for memory that stays, such as a subscription. A client can fill only four fifths of
 // its share with those, so that there is room to send it what it has subscribed to.
-func (b *Budget) Lasting() *Hold { return &Hold{budget: b, weight: 3} }
+func (b *Budget) Lasting() *Hold { return &Hold{budget: b, weight: lastingWeight} }
+
+const passingWeight, lastingWeight = 2, 3
 
 // Hold is the part of a budget that one thing takes. It is safe for concurrent use.
 type Hold struct {
@@ -61,6 +75,23 @@ func (h *Hold) Resize(client string, bytes int) bool {
 	return h.resize(client, bytes)
 }
 
+// Size returns the client that pays for the hold, and its size.
+func (h *Hold) Size() (client string, bytes int) {
+	h.budget.mu.Lock()
+	defer h.budget.mu.Unlock()
+	return h.client, h.bytes
+}
+
+// Beside returns how many bytes a client holds apart from this hold.
+func (h *Hold) Beside(client string) int {
+	h.budget.mu.Lock()
+	defer h.budget.mu.Unlock()
+	if client == h.client {
+		return h.budget.of[client] - h.bytes
+	}
+	return h.budget.of[client]
+}
+
 // Release returns all of the hold's memory. It can be used again.
 func (h *Hold) Release() {
 	h.budget.mu.Lock()
@@ -75,17 +106,31 @@ func (h *Hold) resize(client string, bytes int) bool {
 	}
 	free := b.total - (b.used - h.bytes + bytes)
 	if bytes > own && (free < 0 || client != "" && (b.of[client]-own+bytes)*h.weight/2 > free) {
+		if b.passing[client] > 0 && (h.weight != passingWeight || b.passing[client] > own) {
+			b.crowdedOut[client]++
+		}
 		return false
 	}
-	b.add(h.client, -h.bytes)
-	b.add(client, bytes)
+	h.add(h.client, -h.bytes)
+	h.add(client, bytes)
+	if b.of[h.client] == 0 {
+		delete(b.crowdedOut, h.client)
+	}
 	h.client, h.bytes = client, bytes
 	return true
 }
 
-func (b *Budget) add(client string, bytes int) {
-	b.used += bytes
-	if b.of[client] += bytes; b.of[client] == 0 {
-		delete(b.of, client)
+func (h *Hold) add(client string, bytes int) {
+	h.budget.used += bytes
+	addTo(h.budget.of, client, bytes)
+	if h.weight == passingWeight {
+		addTo(h.budget.passing, client, bytes)
+	}
+}
+
+func addTo(counts map[string]int, client string, bytes int) {
+	counts[client] += bytes
+	if counts[client] == 0 {
+		delete(counts, client)
 	}
 }
