@@ -73,6 +73,7 @@ func (in *scan) runAlerts(from, to event.UnixMilli) error {
 		}
 		if series.into != nil {
 			series.into.list = append(series.into.list, row{start: start, count: 1})
+			failed = in.rowMemory.Add(rowBytes)
 		}
 	})
 	if failed != nil {

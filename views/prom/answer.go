@@ -9,6 +9,7 @@ import (
 	"math"
 	"net/http"
 	"strconv"
+	"strings"
 
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/prometheus/prometheus/promql"
@@ -57,7 +58,7 @@ func (s *server) apiErrorOf(err error) *apiError {
 	case errors.As(err, &notReady):
 		return &apiError{http.StatusServiceUnavailable, "unavailable", notReady.Error()}
 	case errors.Is(err, fair.ErrNoMemory):
-		return &apiError{http.StatusTooManyRequests, "unavailable", fair.ErrNoMemory.Error()}
+		return &apiError{http.StatusTooManyRequests, "unavailable", err.Error()}
 	case errors.As(err, &tooMany):
 		return &apiError{http.StatusUnprocessableEntity, "execution", err.Error()}
 	case errors.As(err, &timeout), errors.Is(err, context.DeadlineExceeded):
@@ -126,6 +127,45 @@ type result struct {
 // MarshalJSON implements json.Marshaler.
 func (r result) MarshalJSON() ([]byte, error) {
 	return fmt.Appendf(nil, `{"resultType":%q,"result":%s}`, r.Type, r.Value), nil
+}
+
+const (
+	sampleBytes  = 100 // a sample in a result, with the copies of its JSON
+	jsonCopies   = 5   // of a string in a response: itself, and the buffers that it goes through
+	escapedBytes = 6   // the most that one byte becomes in JSON
+)
+
+// resultBytes returns the memory of a result while it is encoded and sent.
+func resultBytes(v parser.Value) (bytes int) {
+	switch v := v.(type) {
+	case promql.String:
+		return textBytes(v.V)
+	case promql.Vector:
+		for _, s := range v {
+			bytes += seriesBytes + labelsBytes(s.Metric) + sampleBytes
+		}
+	case promql.Matrix:
+		for _, s := range v {
+			bytes += seriesBytes + labelsBytes(s.Metric) + len(s.Floats)*sampleBytes
+		}
+	}
+	return bytes
+}
+
+func labelsBytes(all labels.Labels) (bytes int) {
+	all.Range(func(l labels.Label) { bytes += textBytes(l.Name) + textBytes(l.Value) })
+	return bytes
+}
+
+// textBytes returns the memory of a string in a response.
+func textBytes(s string) int {
+	size := len(s) + len(`"",`)
+	for _, b := range []byte(s) {
+		if b < ' ' || b > '~' || strings.IndexByte(`"\<>&`, b) >= 0 {
+			size += escapedBytes - 1
+		}
+	}
+	return jsonCopies * size
 }
 
 // appendValue writes a value as Prometheus' API does.

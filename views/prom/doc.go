@@ -48,4 +48,9 @@
 //
 // A counter adds up windows since a restart and restarts at 0 every 60 windows, at multiples of that since 1970, one millisecond
 // into it. So its value does not depend on who asks, and rate and increase see every restart for what it is.
+//
+// # Memory
+//
+// All that a request holds is charged to its client's share before it is taken, or row by row: the parsed expression
+// (patterns.go), the rows and series that are read, the engine's evaluation (estimate.go) and the response.
 package prom

@@ -1,6 +1,7 @@
 package prom
 
 import (
+	"context"
 	"net/http"
 	"time"
 
@@ -22,7 +23,8 @@ type times struct {
 	step       time.Duration
 }
 
-// expression parses the request's query and refuses one that would be evaluated too often.
+// expression parses the request's query and refuses one that would be evaluated too often. It charges the request
+// for the parsed expression, with its regular expressions.
 func (s *server) expression(r *http.Request, at times) (parser.Expr, error) {
 	text := r.Form.Get("query")
 	switch {
@@ -33,6 +35,9 @@ func (s *server) expression(r *http.Request, at times) (parser.Expr, error) {
 	}
 	if crowded(text) {
 		return nil, badData(`invalid parameter "query": the expression has more than %d tokens`, maxTokens)
+	}
+	if err := reserveParsing(r.Context(), text); err != nil {
+		return nil, err
 	}
 	expr, err := s.parser.ParseExpr(text)
 	if err != nil {
@@ -48,7 +53,28 @@ func (s *server) expression(r *http.Request, at times) (parser.Expr, error) {
 				`use a longer step or a shorter range`,
 			n, maxSubquerySteps)
 	}
-	return expr, nil
+	return expr, prepareCalls(r.Context(), prepared)
+}
+
+// prepareCalls checks the functions of an expression, and charges the request for the regular expressions that the
+// engine will compile.
+func prepareCalls(ctx context.Context, expr parser.Node) error {
+	if call, ok := expr.(*parser.Call); ok {
+		if err := checkFunction(call.Func); err != nil {
+			return err
+		}
+		if call.Func.Name == "label_replace" {
+			if err := reservePattern(ctx, text(call.Args[4])); err != nil {
+				return err
+			}
+		}
+	}
+	for child := range parser.ChildrenIter(expr) {
+		if err := prepareCalls(ctx, child); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // crowded reports an expression that is too long for the parser, whose time grows with the square of nested terms.

@@ -99,6 +99,9 @@ func (in *factsRead) read() (out []*rows, err error) {
 			if err := in.spend(in.ctx); err != nil {
 				return nil, err
 			}
+			if err := in.rowMemory.Add(rowBytes + cellBytes*(1+len(series.Points[i].Top))); err != nil {
+				return nil, err
+			}
 			x.list = append(x.list, in.rowOf(&series.Points[i]))
 		}
 		out = append(out, x)

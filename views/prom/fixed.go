@@ -6,7 +6,10 @@ import (
 	"runtime"
 	"strconv"
 
+	"github.com/prometheus/prometheus/promql/parser"
 	"github.com/prometheus/prometheus/util/annotations"
+
+	"weir/internal/support/fair"
 )
 
 // languageVersion is the Prometheus whose engine this is. Clients choose by it what they may ask.
@@ -58,9 +61,18 @@ func (s *server) alerts(context.Context, *http.Request) (any, annotations.Annota
 	return map[string][]any{"alerts": {}}, nil, nil
 }
 
-func (s *server) format(_ context.Context, r *http.Request) (any, annotations.Annotations, error) {
+func (s *server) format(ctx context.Context, r *http.Request) (any, annotations.Annotations, error) {
 	expr, err := s.expression(r, times{})
 	if err != nil {
+		return nil, nil, err
+	}
+	// Each node may get two lines of its own, indented by its depth.
+	bytes := escapedBytes * len(r.Form.Get("query"))
+	parser.Inspect(expr, func(_ parser.Node, path []parser.Node) error {
+		bytes += 4 * len(path)
+		return nil
+	})
+	if err := fair.Reserve(ctx, jsonCopies*bytes); err != nil {
 		return nil, nil, err
 	}
 	return expr.Pretty(0), nil, nil

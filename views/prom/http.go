@@ -16,6 +16,7 @@ import (
 	"github.com/prometheus/prometheus/util/annotations"
 
 	"weir/internal/figures/facts/figures"
+	"weir/internal/support/fair"
 	"weir/topology/event"
 	"weir/views/personal"
 	"weir/views/query"
@@ -138,15 +139,15 @@ func (s *server) parse(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
-// open begins a reading of the table as it is now.
-func (s *server) open(ctx context.Context, from, to event.UnixMilli) (*querier, error) {
+// open begins a reading of the table as it is now. The series that it builds are charged to memory.
+func (s *server) open(ctx context.Context, from, to event.UnixMilli, memory *fair.Tally) (*querier, error) {
 	src, release, err := query.Hold(s.Metrics)
 	if err != nil {
 		return nil, err
 	}
 	r := &reader{src: src, progress: src.Progress(), rows: maxRows, series: maxSeries, samples: maxSamples,
 		alerts: s.Alerts, clock: event.UnixMilli(s.Now().UnixMilli()),
-		mask: personal.From(ctx)}
+		mask: personal.From(ctx), memory: memory, rowMemory: fair.NewTally(ctx)}
 	if r.watermark = r.progress.Watermark; r.watermark == 0 {
 		r.watermark = r.clock
 	}

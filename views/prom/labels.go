@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/prometheus/prometheus/model/labels"
 
@@ -48,7 +49,14 @@ func (q *querier) labelValues(ctx context.Context, name string, sets [][]*labels
 				return nil
 			}
 			read[s.form.of] = true
-			return q.eachSeries(ctx, s, func(of labels.Labels) { found[of.Get(name)] = struct{}{} })
+			return q.eachSeries(ctx, s, func(of labels.Labels) error {
+				value := of.Get(name)
+				if _, ok := found[value]; ok {
+					return nil
+				}
+				found[strings.Clone(value)] = struct{}{} // or it would keep all labels of the series
+				return q.memory.Add(seriesBytes + textBytes(value))
+			})
 		}
 		return nil
 	})
@@ -78,7 +86,10 @@ func (c *catalogue) asking(name string, sets [][]*labels.Matcher) (wider [][]*la
 func (q *querier) seriesOf(ctx context.Context, sets [][]*labels.Matcher) ([]labels.Labels, error) {
 	found := map[string]labels.Labels{}
 	err := q.eachSelected(sets, func(s *selection) error {
-		return q.eachSeries(ctx, s, func(of labels.Labels) { found[of.String()] = of })
+		return q.eachSeries(ctx, s, func(of labels.Labels) error {
+			found[of.String()] = of
+			return q.memory.Add(seriesBytes + labelsBytes(of))
+		})
 	})
 	out := slices.Collect(maps.Values(found))
 	slices.SortFunc(out, labels.Compare)
@@ -106,7 +117,8 @@ func (q *querier) eachSelected(sets [][]*labels.Matcher, fn func(*selection) err
 
 // eachSeries calls fn for the labels of each series that the selection has in the time of the request. Which there are is read
 // from the longest windows: those have the fewest rows, and each series has a row in them.
-func (q *querier) eachSeries(ctx context.Context, s *selection, fn func(labels.Labels)) error {
+func (q *querier) eachSeries(ctx context.Context, s *selection, fn func(labels.Labels) error) error {
+	defer q.rowMemory.Release()
 	longest := *s
 	for _, w := range s.form.of.Windows {
 		if w.Fixed() && (!longest.window.Fixed() || w.Size > longest.window.Size) {
@@ -122,18 +134,24 @@ func (q *querier) eachSeries(ctx context.Context, s *selection, fn func(labels.L
 		return err
 	}
 	for _, x := range series {
-		if _, ok := s.scale(x.values); ok {
-			s.eachLabels(x, fn)
+		if _, ok := s.scale(x.values); !ok {
+			continue
+		}
+		for _, extra := range s.extraLabels(x) {
+			if err := fn(s.labels(x.values, extra...)); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
 }
 
-func (s *selection) eachLabels(x *rows, fn func(labels.Labels)) {
+// extraLabels returns, for each series that the rows give, the name and value of its quantile or rank, if it has one.
+func (s *selection) extraLabels(x *rows) (all [][]string) {
 	switch s.form.part {
 	case theQuantiles:
 		for _, at := range s.quantiles {
-			fn(s.labels(x.values, labelQuantile, at.text))
+			all = append(all, []string{labelQuantile, at.text})
 		}
 	case theTop:
 		shown := map[string]bool{}
@@ -141,11 +159,12 @@ func (s *selection) eachLabels(x *rows, fn func(labels.Labels)) {
 			for i, e := range row.cell.GetTop() {
 				if i < topShown && !shown[e.Value] && s.allows(e.Value) {
 					shown[e.Value] = true
-					fn(s.labels(x.values, labelValue, e.Value))
+					all = append(all, []string{labelValue, e.Value})
 				}
 			}
 		}
 	default:
-		fn(s.labels(x.values))
+		return [][]string{nil}
 	}
+	return all
 }

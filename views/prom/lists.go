@@ -10,6 +10,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/prometheus/prometheus/util/annotations"
 
+	"weir/internal/support/fair"
 	"weir/topology/event"
 )
 
@@ -34,7 +35,7 @@ func (s *server) lists(ctx context.Context, r *http.Request, read func(context.C
 		return nil, nil, err
 	}
 	defer leave()
-	q, err := s.open(ctx, from, to)
+	q, err := s.open(ctx, from, to, fair.NewTally(ctx)) // the answer stays until the request ends
 	if err != nil {
 		return nil, nil, err
 	}
@@ -75,6 +76,9 @@ func (s *server) matchers(r *http.Request) ([][]*labels.Matcher, error) {
 	}
 	var out [][]*labels.Matcher
 	for _, text := range texts {
+		if err := reserveParsing(r.Context(), text); err != nil {
+			return nil, err
+		}
 		m, err := s.parser.ParseMetricSelector(text)
 		if err != nil {
 			return nil, badData(`invalid parameter "match[]": %v`, err)

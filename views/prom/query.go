@@ -80,12 +80,18 @@ func (s *server) run(ctx context.Context, r *http.Request, at times, prepare pre
 		return nil, nil, err
 	}
 	defer leave()
+
+	ctx, stop := context.WithCancelCause(ctx)
+	defer stop(nil)
+	read := fair.NewTally(ctx)
+	defer read.Release()
+	var planned *evaluation
 	in := storage.QueryableFunc(func(from, to int64) (storage.Querier, error) {
-		q, err := s.open(ctx, event.UnixMilli(from), event.UnixMilli(to))
+		q, err := s.open(ctx, event.UnixMilli(from), event.UnixMilli(to), read)
 		if err != nil {
 			return nil, err
 		}
-		q.merged = withoutCurrency(expr)
+		q.merged, q.evaluation, q.stop = withoutCurrency(expr), planned, stop
 		return q, nil
 	})
 	q, err := prepare(ctx, in, promql.NewPrometheusQueryOpts(false, lookback, nil))
@@ -93,28 +99,33 @@ func (s *server) run(ctx context.Context, r *http.Request, at times, prepare pre
 		return nil, nil, badData("invalid parameter \"query\": %v", err)
 	}
 	defer q.Close()
-	if statement, ok := q.Statement().(*parser.EvalStmt); ok { // the engine has parsed its own copy
-		expr = statement.Expr
-		noteGroups(expr)
+
+	statement := q.Statement().(*parser.EvalStmt) // the engine has parsed its own copy
+	expr = statement.Expr
+	noteGroups(expr)
+	planned = newEvaluation(ctx, statement)
+	defer planned.close()
+	if err := planned.reserve(); err != nil { // strings can be too large whatever the selectors read
+		return nil, nil, err
 	}
 	out := q.Exec(ctx)
+	if cause := context.Cause(ctx); errors.Is(cause, fair.ErrNoMemory) {
+		return nil, nil, cause
+	}
 	if out.Err != nil {
 		return nil, out.Warnings, out.Err
 	}
+
 	value, cut := truncate(out.Value, limit)
 	if cut {
 		out.Warnings.Add(errTruncated)
 	}
-	if matrix, ok := value.(promql.Matrix); ok {
-		if err := fair.Reserve(ctx, matrix.TotalSamples()*sampleBytes); err != nil {
-			return nil, nil, err
-		}
+	planned.memory.Release()
+	if err := fair.Reserve(ctx, resultBytes(value)); err != nil {
+		return nil, nil, err
 	}
 	return result{value.Type(), appendValue(nil, value)}, s.partial(out.Warnings), nil
 }
-
-// sampleBytes is the memory of a sample in a result, with the three copies of its JSON.
-const sampleBytes = 100
 
 var errTruncated = errors.New("results truncated due to limit")
 

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"weir/internal/figures/facts/figures"
+	"weir/internal/support/fair"
 	"weir/topology/event"
 	"weir/topology/metric"
 	"weir/topology/table"
@@ -29,9 +30,20 @@ type reader struct {
 	alerts    Alerts          // nil: nothing is known of them
 	mask      *personal.Mask  // before matchers see labels; nil: nothing is hidden
 
+	memory    *fair.Tally // of the series that were built
+	rowMemory *fair.Tally // of the rows of the selection that is being read
+
 	figures func() figures.Sources // opens the sources at its first call; nil: there are none
 	doubts  notes                  // about what was read from the facts
 }
+
+// These estimate the memory of what is read.
+const (
+	rowBytes      = 50  // in a list that grows
+	cellBytes     = 250 // beside its sketch or top list
+	cellCopies    = 3   // how much larger than its stored form a decoded cell can be
+	labelSetBytes = 300 // for each combination of label values that a scan has met, beside the values
+)
 
 var errTooManySeries = tooMuch("the query reads more than %d series; narrow the selector, or merge series with "+
 	"the by label", maxSeries)
@@ -123,7 +135,7 @@ func (in *scan) run(m *metric.Metric, p *metric.Part, under bool, from, to event
 			return err
 		}
 		err := one.row(key, value)
-		if limit := (*apiError)(nil); err == nil || errors.As(err, &limit) {
+		if limit := (*apiError)(nil); err == nil || errors.As(err, &limit) || errors.Is(err, fair.ErrNoMemory) {
 			return err
 		}
 		in.skipped++
@@ -147,7 +159,7 @@ type metricScan struct {
 	spare    *table.Cell
 }
 
-// row adds one row to its series. Its error is about this row alone, unless it is tooMuch.
+// row adds one row to its series. Its error is about this row alone, unless it is about a limit.
 func (in *metricScan) row(key string, value []byte) error {
 	plain, _ := metric.CutShape(key)
 	if len(plain) <= in.cut+startLength {
@@ -172,6 +184,9 @@ func (in *metricScan) row(key string, value []byte) error {
 	in.first = min(in.first, in.at)
 	series, ok := in.known[lettered{tail, reading}]
 	if !ok {
+		if err := in.rowMemory.Add(labelSetBytes + 3*len(tail)); err != nil {
+			return err
+		}
 		if series, err = in.meet(in.metric, plain, reading); err != nil {
 			return err
 		}
@@ -189,10 +204,14 @@ func (in *metricScan) row(key string, value []byte) error {
 		return err
 	}
 	kept, err := in.add(series, in.metric, in.part, in.under, in.at, in.spare)
-	if kept {
-		in.spare = &table.Cell{}
+	if err != nil {
+		return err
 	}
-	return err
+	if !kept {
+		return in.rowMemory.Add(rowBytes)
+	}
+	in.spare = &table.Cell{}
+	return in.rowMemory.Add(rowBytes + cellBytes + cellCopies*len(value))
 }
 
 func (r *reader) spend(ctx context.Context) error {

@@ -46,6 +46,7 @@ type notes []string
 
 // lines reads what a selection has between two times, both inclusive.
 func (r *reader) lines(ctx context.Context, s *selection, from, to event.UnixMilli) ([]line, notes, error) {
+	defer r.rowMemory.Release()
 	var told notes
 	w := s.window
 	if oldest := r.watermark.Add(-w.Retention); w.Fixed() && from < oldest {
@@ -195,7 +196,12 @@ func (r *reader) build(s *selection, x *rows, span span, scale float64) ([]line,
 	if err != nil || len(samples) == 0 {
 		return nil, err
 	}
-	return []line{{s.labels(x.values), samples}}, nil
+	return r.appendLine(nil, line{s.labels(x.values), samples})
+}
+
+// appendLine charges for the labels of a series, which can repeat a long matcher. Its samples are already charged.
+func (r *reader) appendLine(to []line, l line) ([]line, error) {
+	return append(to, l), r.memory.Add(2*seriesBytes + int(l.labels.ByteSize()))
 }
 
 // point is the value of one window.
@@ -264,8 +270,11 @@ func (r *reader) quantiles(s *selection, x *rows, span span) ([]line, error) {
 		if err != nil {
 			return nil, err
 		}
-		if len(samples) > 0 {
-			out = append(out, line{s.labels(x.values, labelQuantile, q.text), samples})
+		if len(samples) == 0 {
+			continue
+		}
+		if out, err = r.appendLine(out, line{s.labels(x.values, labelQuantile, q.text), samples}); err != nil {
+			return nil, err
 		}
 	}
 	return out, nil
@@ -300,8 +309,11 @@ func (r *reader) ranks(s *selection, x *rows, span span) ([]line, error) {
 		if err != nil {
 			return nil, err
 		}
-		if len(samples) > 0 {
-			out = append(out, line{s.labels(x.values, labelValue, v), samples})
+		if len(samples) == 0 {
+			continue
+		}
+		if out, err = r.appendLine(out, line{s.labels(x.values, labelValue, v), samples}); err != nil {
+			return nil, err
 		}
 	}
 	return out, nil

@@ -36,7 +36,7 @@ func (r *reader) take(n int) error {
 		return tooMuch("the query reads more than %d samples; use a shorter range, a coarser window or fewer series",
 			maxSamples)
 	}
-	return nil
+	return r.memory.Add(n * pointBytes)
 }
 
 func (r *reader) sparse(s *selection, points []point, in span) ([]sample, error) {

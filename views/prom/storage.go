@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/prometheus/tsdb/chunkenc"
 	"github.com/prometheus/prometheus/util/annotations"
 
+	"weir/internal/support/fair"
 	"weir/topology/event"
 )
 
@@ -21,6 +22,9 @@ type querier struct {
 	from, to  event.UnixMilli
 	release   func()
 	merged    map[string]bool // selectors whose currencies the expression ignores
+
+	evaluation *evaluation
+	stop       context.CancelCauseFunc // ends the query
 }
 
 var _ storage.Querier = (*querier)(nil)
@@ -33,21 +37,40 @@ func (q *querier) Close() error {
 
 // Select implements storage.Querier.
 func (q *querier) Select(ctx context.Context, _ bool, hints *storage.SelectHints, matchers ...*labels.Matcher) storage.SeriesSet {
+	set, err := q.read(ctx, hints, matchers)
+	if noRoom := q.evaluation.selected(matchers, set.lines); noRoom != nil {
+		err = noRoom
+	}
+	if errors.Is(err, fair.ErrNoMemory) {
+		q.stop(err) // the engine would see the set's error only after evaluating what comes before the selector
+	}
+	if err != nil {
+		return storage.ErrSeriesSet(err)
+	}
+	return set
+}
+
+// read returns the series of a selector. The set is never nil.
+func (q *querier) read(ctx context.Context, hints *storage.SelectHints, matchers []*labels.Matcher) (*seriesSet,
+	error) {
 	from, to := q.from, q.to
 	if hints != nil {
 		from, to = event.UnixMilli(hints.Start), event.UnixMilli(hints.End)
 	}
 	out := &seriesSet{at: -1, warnings: annotations.New()}
+	if err := ctx.Err(); err != nil {
+		return out, err
+	}
 	selections, told, err := q.catalogue.resolve(matchers, false)
 	if err != nil {
-		return storage.ErrSeriesSet(err)
+		return out, err
 	}
 	out.tell(told)
 	var amounts []line
 	for i := range selections {
 		more, told, err := q.lines(ctx, &selections[i], from, to)
 		if err != nil {
-			return storage.ErrSeriesSet(readError{err})
+			return out, readError{err}
 		}
 		out.tell(told)
 		out.lines = append(out.lines, more...)
@@ -56,8 +79,13 @@ func (q *querier) Select(ctx context.Context, _ bool, hints *storage.SelectHints
 		}
 	}
 	out.tell(mixed(amounts))
+	for text := range *out.warnings { // they can quote a matcher, once for each form
+		if err := q.memory.Add(seriesBytes + len(text)); err != nil {
+			return out, err
+		}
+	}
 	slices.SortFunc(out.lines, func(a, b line) int { return labels.Compare(a.labels, b.labels) })
-	return out
+	return out, nil
 }
 
 // seriesSet implements storage.SeriesSet over lines in memory.
