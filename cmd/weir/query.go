@@ -117,6 +117,7 @@ func (q *queryCommand) run(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
+	q.printZone(rows.Zone)
 	q.noteNoMatch(name, len(rows.Rows))
 	return q.print(rows, rowsGrid(&rows), rows.Warnings)
 }
@@ -212,6 +213,7 @@ func (q *queryCommand) askFigure(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
+	q.printZone(answer.Zone)
 	q.printCompared(answer.Compared)
 	q.noteNoMatch(name, len(answer.Series))
 	cells := answerGrid(&answer)
@@ -232,6 +234,14 @@ func emptyCell(a *query.Answer) string {
 	return "no value, because nothing in this range counts"
 }
 
+// printZone names the time zone, which by default differs from that of the API. It goes to standard error, so that
+// programs can read the table as before. JSON has it in the field tz.
+func (q *queryCommand) printZone(zone string) {
+	if zone != "" && q.format != "json" {
+		fmt.Fprintln(q.err, "note: the time zone is", env.Printable(zone))
+	}
+}
+
 // printCompared names the earlier period, which may be only part of a month, or several months back.
 func (q *queryCommand) printCompared(c *query.Compared) {
 	if c != nil && c.From.Before(c.To) && q.format != "json" {
@@ -248,12 +258,14 @@ func (q *queryCommand) explain(ctx context.Context, name string) error {
 	}
 	var why struct {
 		Sentence string
+		Zone     string `json:"tz"`
 		Compared *query.Compared
 		Warnings []string
 	}
 	if err := json.Unmarshal(body, &why); err != nil {
 		return err
 	}
+	q.printZone(why.Zone)
 	q.printCompared(why.Compared)
 	return q.print(body, grid{{why.Sentence}}, why.Warnings)
 }

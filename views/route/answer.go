@@ -16,6 +16,7 @@ import (
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 	"github.com/danielgtaylor/huma/v2/negotiation"
 
+	"weir/internal/support/rawjson"
 	"weir/topology/access"
 	"weir/topology/window"
 	"weir/views/query"
@@ -38,6 +39,7 @@ const (
 	partialHeader   = "Weir-Partial"
 	skippedHeader   = "Weir-Skipped-Rows"
 	warningHeader   = "Weir-Warning"
+	zoneHeader      = "Weir-Time-Zone"
 )
 
 // answer holds the answer to one GET until it is known what becomes of it.
@@ -48,6 +50,7 @@ type answer struct {
 	status int
 	body   bytes.Buffer
 	meta   *query.Meta
+	clocks []string       // see Op.Clocks
 	table  *Table         // nil, or what is written instead of the body
 	zone   *time.Location // of the table's times; nil leaves them as they are
 
@@ -73,7 +76,8 @@ func (s *Server) answers(next http.Handler) http.Handler {
 			}
 			return
 		}
-		a := &answer{ResponseWriter: w, now: s.Now(), format: formatOf(r), isLoading: s.loading(r.URL)}
+		a := &answer{ResponseWriter: w, now: s.Now(), format: formatOf(r), isLoading: s.loading(r.URL),
+			clocks: s.routes[r.Pattern].clocks}
 		next.ServeHTTP(a, r)
 		a.finish(r)
 	})
@@ -119,6 +123,7 @@ func (s *Server) noteAnswer(ctx huma.Context, status string, v any) (any, error)
 			}
 		}
 		addWarnings(a.Header(), body)
+		addZone(a.Header(), body)
 	}
 	if a.format == contentCSV || a.format == contentExcel || a.format == contentNDJSON {
 		if tableOf := s.exports[reflect.TypeOf(v)]; tableOf != nil {
@@ -149,6 +154,13 @@ func addWarnings(h http.Header, body reflect.Value) {
 	}
 }
 
+// addZone repeats the time zone of a body in a header, for the same reason.
+func addZone(h http.Header, body reflect.Value) {
+	if f := body.FieldByName("Zone"); f.Kind() == reflect.String && f.String() != "" {
+		h.Set(zoneHeader, f.String())
+	}
+}
+
 func (a *answer) finish(r *http.Request) {
 	h := a.Header()
 	if a.meta != nil {
@@ -164,7 +176,7 @@ func (a *answer) finish(r *http.Request) {
 	default:
 		tag := a.tag(h.Get("ETag"))
 		h.Set("ETag", tag)
-		if matches(r.Header.Get("If-None-Match"), tag) {
+		if matches(strings.Join(r.Header.Values("If-None-Match"), ","), tag) {
 			h.Del("Content-Type")
 			h.Del("Content-Length")
 			a.ResponseWriter.WriteHeader(http.StatusNotModified)
@@ -208,9 +220,22 @@ func (a *answer) tellFreshness(h http.Header) {
 
 // tag is the ETag of the body. Where the handler gave a revision it begins with that, so that it serves as an If-Match.
 func (a *answer) tag(revision string) string {
-	body := a.body.Bytes()
-	h := xxhash.New()
-	if a.meta != nil {
+	sum := strconv.FormatUint(a.hash(), 36)
+	if revision == "" {
+		return `W/"` + sum + `"`
+	}
+	return strconv.Quote(RevisionOf(revision) + "-" + sum)
+}
+
+// hash leaves out the parts of the body that only tell the time. With them, no tag would ever match.
+func (a *answer) hash() uint64 {
+	body, h := a.body.Bytes(), xxhash.New()
+	if len(a.clocks) > 0 && len(body) > 0 {
+		rawjson.HashWithout(h, bytes.TrimSpace(body), append([]string{"meta"}, a.clocks...))
+		return h.Sum64()
+	}
+
+	if a.meta != nil { // searching is faster than reading the whole body
 		if meta, err := json.Marshal(a.meta); err == nil {
 			if i := bytes.LastIndex(body, meta); i >= 0 {
 				_, _ = h.Write(body[:i]) // a hash takes everything
@@ -219,11 +244,7 @@ func (a *answer) tag(revision string) string {
 		}
 	}
 	_, _ = h.Write(body)
-	sum := strconv.FormatUint(h.Sum64(), 36)
-	if revision == "" {
-		return `W/"` + sum + `"`
-	}
-	return strconv.Quote(RevisionOf(revision) + "-" + sum)
+	return h.Sum64()
 }
 
 // RevisionOf is the revision in a tag that serves as an If-Match: "12-1x8h3" and "12" are both of revision 12. "" =

@@ -1,10 +1,12 @@
 package route
 
 import (
+	"cmp"
 	"maps"
 	"net/http"
 	"path"
 	"reflect"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -48,6 +50,7 @@ func describe(doc *huma.OpenAPI) {
 			author.Nullable = false // required without sign-in, so clients have generated plain text for it
 		}
 	}
+	d.quotedFields()
 	d.nulls()
 }
 
@@ -102,6 +105,9 @@ func (d describer) get(op *huma.Operation) {
 	}
 	if d.has(ok, "warnings") {
 		headers[warningHeader] = text("one header for each entry of warnings")
+	}
+	if d.has(ok, "tz") {
+		headers[zoneHeader] = text("tz: the time zone of the request's dates and of calendar windows")
 	}
 	if takes(op, "format") {
 		headers[nextHeader] = text("cursor for the next page, in CSV and NDJSON responses")
@@ -170,6 +176,22 @@ func (d describer) optional(schema *huma.Schema, done map[*huma.Schema]bool) {
 			p.Nullable = true
 			if len(p.Enum) > 0 {
 				p.Enum = append(p.Enum, nil)
+			}
+		}
+	}
+}
+
+// quotedFields types as strings the numbers that encoding/json writes in quotes. huma ignores the tag's option for that.
+func (d describer) quotedFields() {
+	for name, schema := range d.schemas.Map() {
+		t := d.schemas.TypeFromRef("#/components/schemas/" + name)
+		if t == nil || t.Kind() != reflect.Struct {
+			continue
+		}
+		for _, f := range reflect.VisibleFields(t) {
+			tag := strings.Split(f.Tag.Get("json"), ",")
+			if p := schema.Properties[cmp.Or(tag[0], f.Name)]; p != nil && slices.Contains(tag[1:], "string") {
+				p.Type, p.Minimum, p.Maximum = huma.TypeString, nil, nil
 			}
 		}
 	}

@@ -35,8 +35,8 @@ var masks = []route.Mask{
 func (s *Routes) routes(r route.Router) {
 	r = r.Needs(s.Verdicts != nil, "this server has no fraud rules, so it can't give verdicts")
 	route.Add(r, access.Checkout, route.Op{ID: "get-verdict", Path: "GET /v1/orders/{id}/verdict", Tag: "orders",
-		Follows: route.NotFollowed,
-		Audit:   access.ActionView, Summary: "Get the verdict on an order, before capturing or shipping it",
+		Follows: route.NotFollowed, Clocks: "at",
+		Audit: access.ActionView, Summary: "Get the verdict on an order, before capturing or shipping it",
 		Errors:      []int{404, 503},
 		Description: "Waits until the stream has judged all events that were sent before this request."},
 		s.getVerdict)

@@ -42,6 +42,7 @@ type OrderList struct {
 	Sum        *bodies.CaseMoney `json:"sum,omitempty" doc:"with sum=true: the current totals of the orders on all pages, at the exchange rates of the days they were created. Missing if it can't be computed"`
 	From       *time.Time        `json:"from,omitempty" doc:"start of the range that was searched"`
 	To         *time.Time        `json:"to,omitempty" doc:"end of the range that was searched"`
+	Zone       string            `json:"tz" doc:"time zone of the request's dates"`
 	KeptSince  *time.Time        `json:"kept_since,omitempty" doc:"orders without an event since then have expired, though metrics still count them. Only set if the range starts earlier"`
 	Meta       query.Meta        `json:"meta"`
 	Warnings   []string          `json:"warnings,omitempty" doc:"reasons why the list may be incomplete or misleading"`
@@ -152,6 +153,7 @@ func (s *Routes) listOrders(ctx context.Context, in *orderListInput) (*orderList
 			"weir is still working out which orders are old enough to count as good; try again in a moment"))
 	}
 	page.addSum(&out)
+	out.Zone = s.zoneOf(in)
 	if len(in.RiskStatus) > 0 && s.StatusesLag != nil && s.StatusesLag() {
 		if isPartial = true; !slices.Contains(out.Warnings, figures.StatusesBehind) {
 			out.Warnings = append(out.Warnings, figures.StatusesBehind)
@@ -161,6 +163,15 @@ func (s *Routes) listOrders(ctx context.Context, in *orderListInput) (*orderList
 		return nil, err
 	}
 	return &orderListOutput{out}, nil
+}
+
+// zoneOf names the time zone of a list's dates. By default, it is that of the query whose orders it shows: the shop's
+// for a table of facts, and otherwise UTC.
+func (s *Routes) zoneOf(in *orderListInput) string {
+	if in.Source == figures.Facts && in.Metric == "" {
+		return cmp.Or(in.Zone, s.Catalogue.CurrentShop().Location().String())
+	}
+	return cmp.Or(in.Zone, "UTC")
 }
 
 // listFromRows lists orders that are still in the orders table.

@@ -90,10 +90,7 @@ func (s *Routes) selection(ctx context.Context, schema *facts.Schema, in *orderL
 
 // listedQuery parses the parameters that a list shares with the query whose orders it shows.
 func (s *Routes) listedQuery(ctx context.Context, schema *facts.Schema, in *orderListInput) (q facts.Query, err error) {
-	filter, values := questions.FactFilter{Where: in.Where, From: in.From, To: in.To, Zone: in.Zone}, in.Value
-	if in.Metric != "" {
-		filter.Zone = cmp.Or(in.Zone, "UTC") // as for the figure itself
-	}
+	filter, values := questions.FactFilter{Where: in.Where, From: in.From, To: in.To, Zone: s.zoneOf(in)}, in.Value
 	if q, err = s.Questions.ParseFilter(ctx, filter); err != nil {
 		return q, err
 	}

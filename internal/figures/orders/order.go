@@ -58,7 +58,7 @@ var masks = []route.Mask{
 	route.Shows[orderOutput]("ETag"),
 	route.Shows[Order]("OrderID Status RiskStatus CaseID Revision"),
 	route.Impersonal[RiskChange](),
-	route.Shows[OrderList]("Warnings"),
+	route.Shows[OrderList]("Zone Warnings"),
 	route.Shows[ListedOrder](
 		"ID Number Store State Country Region Channel Method DeclineCode Carrier Product RiskStatus Outcome"),
 	route.Shows[OrderState]("Findings"),

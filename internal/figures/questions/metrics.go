@@ -3,6 +3,7 @@
 package questions
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -18,6 +19,7 @@ import (
 	"weir/internal/figures/facts/figures"
 	"weir/internal/figures/facts/scan"
 	"weir/internal/support/bodies"
+	"weir/internal/support/fair"
 	"weir/topology/access"
 	"weir/topology/event"
 	"weir/topology/metric"
@@ -92,7 +94,7 @@ type metricInput struct {
 	Where     []string `query:"where,explode" doc:"label:value filter; repeat it to match any of several values of one label, or to filter on several labels" example:"region:eu-west"`
 	Quantiles string   `query:"quantiles" doc:"for quantiles metrics: comma-separated numbers from 0 to 1" example:"0.5,0.95"`
 	Top       string   `query:"top" doc:"for top metrics: the number of entries, 1 to 100. For other metrics: how many of the largest series to return; the rest are merged into (other)"`
-	Compare   string   `query:"compare" doc:"previous adds to each point its counterpart in the preceding period of the same length, and the difference. week and year do the same with the week or year before, and a date with the period that starts on it"`
+	Compare   string   `query:"compare" doc:"adds an earlier period's points: previous, week, year, or its first date"`
 	Source    string   `query:"source" enum:"auto,facts,stream" doc:"facts answers from the stored orders: any figure and field in GET /v1/facts, any window, and top up to 1000. auto uses the stream if that is exact, and otherwise the facts. Without a source, the facts answer only what the stream refuses, such as a figure, field or range that it lacks. With a source, comparisons follow the calendar and include points that fell to zero"`
 	Convert   bool     `query:"convert" doc:"adds up money of all currencies in the base currency, at each day's rate. Money without a rate is left out, and 'converted' says how much. Has no effect on other metrics"`
 	Normal    bool     `query:"normal" doc:"adds its normal range to each point, and adds the windows and series without events, including those after the watermark. Has no effect until there are 14 days of history"`
@@ -121,17 +123,28 @@ func (in *metricInput) params() url.Values {
 
 type metricOutput struct{ Body *query.Answer }
 
+// valueBytes is the memory of a point, or of an entry of a top list.
+const valueBytes = 250
+
 func (s *Routes) queryMetric(ctx context.Context, in *metricInput) (*metricOutput, error) {
 	// A normal range needs all earlier weeks, which the demo loads after the recent days.
 	in.Normal = in.Normal && !(s.Demo && s.IsLoading(&url.URL{Path: "/v1/metrics/" + in.Name}))
 	ctx, done := s.recordReads(ctx)
 	defer done()
 	out, err := s.answerMetric(ctx, in)
-	if err != nil || len(out.Body.Warnings) == 0 {
-		return out, err
+	if err != nil {
+		return nil, err
 	}
-	own := *out.Body
-	own.Notes = figures.Notes(own.Warnings, own.Notes)
+	// A client that reads an export slowly keeps the answer for that long.
+	if err := fair.Reserve(ctx, valuesIn(out.Body)*valueBytes); err != nil {
+		return nil, s.Problem(err)
+	}
+
+	own := *out.Body // the answer may be shared
+	own.Zone = cmp.Or(own.Zone, in.Zone, "UTC")
+	if len(own.Warnings) > 0 {
+		own.Notes = figures.Notes(own.Warnings, own.Notes)
+	}
 	return &metricOutput{&own}, nil
 }
 

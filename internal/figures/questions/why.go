@@ -30,6 +30,7 @@ type whyInput struct {
 type whyOutput struct {
 	Body struct {
 		why.Explanation
+		Zone     string         `json:"tz" doc:"time zone of the request's dates"`
 		Compared query.Compared `json:"compared" doc:"the earlier period"`
 		Warnings []string       `json:"warnings,omitempty"`
 		Notes    []query.Caveat `json:"notes,omitempty" doc:"one for each warning but meta.warning, in the same order"`
@@ -71,6 +72,7 @@ func (s *Routes) explainChange(ctx context.Context, in *whyInput) (*whyOutput, e
 		return nil, s.Problem(err)
 	}
 	out.Body.Warnings, out.Body.Notes = reader.Warnings, figures.Notes(reader.Warnings, reader.Weighed)
+	out.Body.Zone = q.Zone.String()
 	out.Body.Compared.From = time.UnixMilli(before.From).In(q.Zone)
 	out.Body.Compared.To = time.UnixMilli(before.To).In(q.Zone)
 	return out, nil
