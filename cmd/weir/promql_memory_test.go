@@ -81,10 +81,12 @@ func (r *running) sellInManyChannels(token string) time.Time {
 	for n := range 1000 {
 		events = append(events, fmt.Sprintf(`{"id":"e-%d", "order_id":"o-%[1]d", "type":"order.created", "time":%d,
 			"currency":"EUR", "total":"%d.00", "channel":"channel-%d", "country":%q, "customer_id":"c-%[1]d",
-			"items":[{"product_id":"p-%[1]d", "price":"1.00"}]}`, n, now.Add(time.Duration(n-1000)*10*time.Second).UnixMilli(),
+			"items":[{"product_id":"p-%[1]d", "price":"1.00"}]}`,
+			n, now.Add(time.Duration(n-1000)*10*time.Second).UnixMilli(),
 			1+n, n/4%50, []string{"DE", "FR", "ES", "IT"}[n%4]))
 	}
-	if got := r.request(token, http.MethodPost, "/v1/events", "["+strings.Join(events, ",")+"]"); got.status != http.StatusOK {
+	got := r.request(token, http.MethodPost, "/v1/events", "["+strings.Join(events, ",")+"]")
+	if got.status != http.StatusOK {
 		r.t.Fatal(got)
 	}
 	end := now.Add(-10 * time.Minute)

@@ -17,15 +17,17 @@ func TestEveryAnswerNamesItsTimeZone(t *testing.T) {
 
 	for path, usual := range map[string]string{
 		"metrics/orders?window=all": "UTC", "metrics/orders?window=1h": "UTC", "metrics/orders?window=day": "UTC",
-		"metrics/total_sales?window=all": "UTC", "orders?limit=5": "UTC", "orders?source=facts&metric=total_sales": "UTC",
-		"facts/orders?by=channel": shops, "orders?source=facts": shops, "metrics/orders/why?from=now-1d": shops,
+		"metrics/total_sales?window=all": "UTC", "orders?limit=5": "UTC",
+		"orders?source=facts&metric=total_sales": "UTC",
+		"facts/orders?by=channel":                shops, "orders?source=facts": shops, "metrics/orders/why?from=now-1d": shops,
 	} {
 		for given, want := range map[string]string{"": usual, "&tz=Europe/Madrid": "Europe/Madrid"} {
 			up.awaitAnswer("", "/v1/"+path+given, `"tz":"`+want+`"`)
 			if strings.Contains(path, "why") { // it has no table
 				continue
 			}
-			if got := up.request("", http.MethodGet, "/v1/"+path+given+"&format=csv", ""); got.header.Get("Weir-Time-Zone") != want {
+			got := up.request("", http.MethodGet, "/v1/"+path+given+"&format=csv", "")
+			if got.header.Get("Weir-Time-Zone") != want {
 				t.Errorf("%s%s as CSV isn't in %s: %s", path, given, want, got)
 			}
 		}
@@ -33,7 +35,8 @@ func TestEveryAnswerNamesItsTimeZone(t *testing.T) {
 
 	for _, question := range []string{"sales", "orders --value count", "orders --why --from now-1d"} {
 		for _, format := range queryFormats {
-			got := weir(t, invocation{args: strings.Fields("query --server " + up.api + " --format " + format + " " + question)})
+			args := strings.Fields("query --server " + up.api + " --format " + format + " " + question)
+			got := weir(t, invocation{args: args})
 			named, other := got.err, got.out
 			if format == "json" {
 				named, other = got.out, got.err

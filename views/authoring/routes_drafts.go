@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"reflect"
 	"slices"
 	"strings"
 
@@ -41,10 +40,6 @@ func (s *Routes) registerRuleAuthoring(r route.Router) {
 		Description: "Runs the rule with up to seven values of one threshold. A preview is a backtest: it has the same " +
 			"limits, and is polled and cancelled at its Location. Its results are in the field preview."},
 		s.previewRule)
-	for _, name := range []string{"amount", "total"} { // huma ignores the option string in their JSON tags
-		field := r.Schemas().Schema(reflect.TypeFor[backtest.PreviewOrders](), false, "").Properties[name]
-		field.Type, field.Format = huma.TypeString, ""
-	}
 }
 
 type vocabularyOutput struct {

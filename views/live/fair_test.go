@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"weir/internal/dev/testkit/livetest"
+	"weir/internal/dev/testkit/querytest"
 	"weir/internal/dev/testkit/tier"
 	"weir/internal/support/fair"
 	"weir/views/live"
@@ -233,6 +234,21 @@ func TestASharedSubscriptionIsPaidByAClientWithRoom(t *testing.T) {
 			t.Errorf("the wall has left, and still pays for %d bytes", held)
 		}
 	})
+}
+
+func TestAStreamingTableCountsInItsClientsShare(t *testing.T) {
+	withBudget(t, 8<<20)
+	w := startWith(t, live.Limits{}, func(cfg *live.Config) { cfg.Authorize = byToken })
+	for i := range 10_000 {
+		w.Add(querytest.Key("items_sold", "1m", noon.Add(-time.Minute), fmt.Sprint("c", i), "EUR"), 1, 1)
+	}
+	c := dial(t, w.url, nil).hello()
+	c.sub("large", "metrics/items_sold", 100, map[string]any{"by": "category", "window": "1m"})
+	c.sub("small", "metrics/items_sold", 100, map[string]any{"window": "1m"})
+	c.until("a refusal and a snapshot", func() bool { return len(c.errors) > 0 && c.subs["small"].whole })
+	if c.problems() != 1 || c.errors[0].Status != http.StatusTooManyRequests {
+		t.Errorf("the problems are %+v", c.errors)
+	}
 }
 
 func TestALargeDeltaIsNotCopiedForEachSubscription(t *testing.T) {

@@ -92,8 +92,8 @@ func (h *Hub) reserve(hold *fair.Hold, payer string, bytes int) bool {
 	return hasRoom
 }
 
-// reserveNew reserves the memory of a new subscription's rows, if there is also room to send them. Otherwise the connection
-// would wait for its snapshot until it is closed, with all its subscriptions.
+// reserveNew reserves the memory of a new subscription's rows, if there is also room to send them. Otherwise the
+// connection would wait for its snapshot until it is closed, with all its subscriptions.
 func (h *Hub) reserveNew(hold *fair.Hold, payer string, bytes, snapshotBytes int) bool {
 	h.admitting.Lock() // or two could each be refused because of the other
 	defer h.admitting.Unlock()

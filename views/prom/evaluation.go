@@ -29,7 +29,7 @@ type evaluation struct {
 func newEvaluation(ctx context.Context, statement *parser.EvalStmt) *evaluation {
 	e := &evaluation{lookback: statement.LookbackDelta, unread: map[*labels.Matcher]*operation{},
 		memory: fair.NewTally(ctx)}
-	e.root = e.plan(statement.Expr, statement.End.Sub(statement.Start).Seconds(), max(statement.Interval, time.Millisecond))
+	e.root = e.plan(statement.Expr, statement.End.Sub(statement.Start).Seconds(), statement.Interval)
 	return e
 }
 

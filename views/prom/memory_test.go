@@ -60,15 +60,18 @@ func TestCostlyRequestsAreRefusedBeforeTheyTakeMemory(t *testing.T) {
 	}
 	long := fmt.Sprintf(`label_replace(vector(1), "a", %q, "", "")`, strings.Repeat("x", 60_000))
 	longBy := fmt.Sprintf(`shop_items_sold{by="%scurrency"}`, strings.Repeat("category,", 6000))
+	separated := fmt.Sprintf(`label_join(shop_items_sold, "a", %q%s)`, strings.Repeat("x", 9999),
+		strings.Repeat(`, "b"`, 20))
+	groups := fmt.Sprintf(`label_replace(vector(1), "b", "", "a", %q)`, strings.Repeat("(.?)", 9000))
 	letters := "{" + strings.Repeat(`a=~"\\pL{900}",`, 500) + `b="c"}`
 	for name, c := range map[string]struct{ path, text string }{
 		"joined labels":           {"query", "count(" + joined + ")"},
 		"replaced labels":         {"query", "count(" + replaced + ")"},
-		"before a later selector": {"query", `count(label_join(shop_items_sold, "a", "` + strings.Repeat("x", 9999) + `"` + strings.Repeat(`, "b"`, 20) + `)) + count(shop_orders)`},
+		"before a later selector": {"query", "count(" + separated + ") + count(shop_orders)"},
 		"a label for each series": {"query", "count(shop_items_sold * on () group_left (a) " + long + ")"},
 		"a series for each step":  {"query", `count(count_over_time(count_values("n", vector(time()))[1d:1s]))`},
 		"a long matcher":          {"query", "count(" + longBy + ")"},
-		"many groups":             {"query", fmt.Sprintf(`label_replace(%s, "b", "", "a", %q)`, `vector(1)`, strings.Repeat("(.?)", 9000))},
+		"many groups":             {"query", groups},
 		"many repeats":            {"query", fmt.Sprintf(`shop_orders{country=~%q}`, strings.Repeat(".{0,1000}", 1000))},
 		"many classes":            {"query", fmt.Sprintf(`shop_orders{country=~%q}`, strings.Repeat(`\pL?`, 8000))},
 		"series with a matcher":   {"series", longBy},
@@ -98,7 +101,8 @@ func TestUsualQueriesFitASmallServerAndKeepTheirResults(t *testing.T) {
 		`max_over_time(sum(shop_orders)[1h:]) or shop_top_products`,
 		`shop_orders{country=~"(` + strings.Repeat(`a\\.b|`, 2000) + `DE)"}`,
 	} {
-		a := post(t, h, "query_range", "query", expr, "start", unix(noon.Add(-24*time.Hour)), "end", unix(noon), "step", "60")
+		a := post(t, h, "query_range", "query", expr, "start", unix(noon.Add(-24*time.Hour)), "end", unix(noon),
+			"step", "60")
 		if a.code != http.StatusOK {
 			t.Errorf("%.100s: %d %s", expr, a.code, a.Error)
 		}
@@ -116,7 +120,8 @@ func TestNoResultIsLargerThanItsEstimate(t *testing.T) {
 	engine := promql.NewEngine(promql.EngineOpts{MaxSamples: maxSamples, Timeout: time.Minute, EnableAtModifier: true,
 		Parser: parser.NewParser(parser.Options{}), NoStepSubqueryIntervalFn: func(int64) int64 { return 60_000 }})
 	compared := 0
-	for _, text := range slices.DeleteFunc(promtest.Expressions(1, 3), func(text string) bool { return len(text) > 3000 }) {
+	isLong := func(text string) bool { return len(text) > 3000 } // the engine would compile its patterns unchecked
+	for _, text := range slices.DeleteFunc(promtest.Expressions(1, 3), isLong) {
 		ctx, end := fair.NewBudget(8<<20).Begin(t.Context(), "vic")
 		ctx, stop := context.WithCancelCause(ctx)
 		var planned *evaluation
@@ -135,7 +140,8 @@ func TestNoResultIsLargerThanItsEstimate(t *testing.T) {
 			bound := planned.root.cost().result
 			if float64(len(matrix)) > bound.series || float64(matrix.TotalSamples()) > bound.points ||
 				slices.ContainsFunc(matrix, func(s promql.Series) bool { return !fits(s, bound) }) {
-				t.Errorf("%s: %d series with %d points, but the estimate is %+v", text, len(matrix), matrix.TotalSamples(), bound)
+				t.Errorf("%s: %d series with %d points, but the estimate is %+v", text,
+					len(matrix), matrix.TotalSamples(), bound)
 			}
 			compared += min(1, len(matrix))
 		}

@@ -181,7 +181,7 @@ func (d describer) optional(schema *huma.Schema, done map[*huma.Schema]bool) {
 	}
 }
 
-// quotedFields types as strings the numbers that encoding/json writes in quotes. huma ignores the tag's option for that.
+// quotedFields types as strings the numbers that encoding/json writes in quotes, which huma overlooks.
 func (d describer) quotedFields() {
 	for name, schema := range d.schemas.Map() {
 		t := d.schemas.TypeFromRef("#/components/schemas/" + name)
@@ -191,7 +191,7 @@ func (d describer) quotedFields() {
 		for _, f := range reflect.VisibleFields(t) {
 			tag := strings.Split(f.Tag.Get("json"), ",")
 			if p := schema.Properties[cmp.Or(tag[0], f.Name)]; p != nil && slices.Contains(tag[1:], "string") {
-				p.Type, p.Minimum, p.Maximum = huma.TypeString, nil, nil
+				p.Type, p.Format, p.Minimum, p.Maximum = huma.TypeString, "", nil, nil
 			}
 		}
 	}

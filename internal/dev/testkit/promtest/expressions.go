@@ -36,7 +36,8 @@ var (
 	aggregations = keywords(func(i parser.ItemType) bool { return i.IsAggregator() && !i.IsExperimentalAggregator() })
 	operators    = keywords(func(i parser.ItemType) bool { return i.IsOperator() && parses("a "+i.String()+" b") })
 
-	texts    = []string{"-", "$1", "$1$1", strings.Repeat("$1", 300), strings.Repeat("\x01", 100), strings.Repeat("x", 3000)}
+	texts = []string{"-", "$1", "$1$1", strings.Repeat("$1", 300), strings.Repeat("\x01", 100),
+		strings.Repeat("x", 3000)}
 	patterns = []string{"(.*)", "(.*)", "(.*)", "(.*)", "(.).*", `(\pL{0,450})`, strings.Repeat("(.?)", 3000),
 		strings.Repeat(`\pL?`, 4000), strings.Repeat(".{0,1000}", 1000)}
 )
@@ -104,8 +105,8 @@ func (g generator) selector() string {
 	case 2:
 		return fmt.Sprintf("absent(shop_none{a=%q})", pick(g, texts...))
 	}
-	return pick(g, "vector(time())", "shop_orders", "shop_orders", "shop_gmv", "shop_orders @ end()", "shop_top_products",
-		"rate(shop_gmv_total[10m])", `{__name__=~"shop_(orders|gmv)"}`)
+	return pick(g, "vector(time())", "shop_orders", "shop_orders", "shop_gmv", "shop_orders @ end()",
+		"shop_top_products", "rate(shop_gmv_total[10m])", `{__name__=~"shop_(orders|gmv)"}`)
 }
 
 // call returns a call whose vector or range is the input. The strings are chosen so that labels grow.
