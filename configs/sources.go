@@ -317,6 +317,11 @@ func (c *Config) Warnings() (all []string) {
 			all = append(all, fmt.Sprintf("sources (topic %s): events of an order may share the id %s, and only the first counts; "+
 				"add a distinguishing field, such as the time (payment and shipment ids are added automatically)", s.Topic, id))
 		}
+		for _, deletion := range deletionsIn(m) {
+			all = append(all, fmt.Sprintf("sources (topic %s): a deleted row counts as %s, so archiving old rows "+
+				"changes the figures; unless that is intended, map the type %q to ignore",
+				s.Topic, deletion.event, deletion.value))
+		}
 	}
 	return all
 }

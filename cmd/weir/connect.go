@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -32,6 +33,7 @@ type connection struct {
 	files      []string // empty if the samples come from a cluster
 	isEmbedded bool     // whether the cluster is the embedded broker of weir up
 	samples    []connect.Samples
+	doubts     []string // about the figures of the samples
 	*connect.Proposal
 }
 
@@ -46,8 +48,8 @@ changes, and compares its books with the provider's every day. The commands for 
 the view server (--server). With sign-in, they need an admin's token. Without it, changes only work
 on the server's own machine.`,
 			`weir connect itself samples the cluster's topics, or the given files, and proposes a configuration
-for reading them. It shows the source of each field and the resulting events. It never writes to the
-cluster.`,
+for reading them. It shows the source of each field, the resulting events, and the orders and Sales
+that they add up to. It never writes to the cluster.`,
 			`Check the assumptions and any fields marked with a question mark. Then save the configuration with
 --write, edit it if needed, and run the suggested commands. Use weir connect try to test changes to
 a mapping.`),
@@ -131,10 +133,12 @@ func (c *connection) try() error {
 	if own, err := sources.OwnFormat(); err == nil && len(c.tables.Records) > 0 {
 		supply.Try(&connect.Look{Samples: connect.Samples{Records: c.tables.Records}}, &own, nil)
 	}
+	hasSamples := false
 	for _, s := range c.Looks {
 		if s.Omitted != nil || s.IsTable() {
 			continue
 		}
+		hasSamples = true
 		only, err := sources.Only(s.Topic)
 		if err != nil {
 			return err
@@ -154,7 +158,23 @@ func (c *connection) try() error {
 		}
 		fmt.Fprintln(c.out)
 	}
-	return c.printUnusable(supply)
+	if err := c.printUnusable(supply); err != nil || !hasSamples { // tables have a preview of their own
+		return err
+	}
+	c.doubts = append(supply.Doubts(c.Proposal), c.Misplaced(&sources)...)
+	return c.printFigures(supply.Figures())
+}
+
+// printFigures prints the orders and Sales that the samples would give.
+func (c *connection) printFigures(f connect.SampleFigures) error {
+	sum := func(amounts []string) string { return cmp.Or(strings.Join(amounts, ", "), "0") }
+	w := aligned(c.out)
+	fmt.Fprintln(w, "The sample gives these figures; compare them with your own:")
+	fmt.Fprintf(w, "  Orders\t%d (%d paid, %d cancelled)\n", f.Orders, f.Paid, f.Cancelled)
+	fmt.Fprintf(w, "  Order totals\t%s\n", sum(f.Totals))
+	fmt.Fprintf(w, "  Refunds\t%s\n", sum(f.Refunds))
+	fmt.Fprintf(w, "  Sales\t%s\n\n", sum(f.Sales))
+	return w.Flush()
 }
 
 func (c *connection) save() error {
@@ -287,6 +307,9 @@ func (c *connection) printQuestions() (err error) {
 Check this: weir reads %[2]s in %[1]s as %[3]s.
 If it is %[4]s, change "%[5]s: %[6]s" to "%[5]s: %[7]s".
 `, env.Printable(q.Topic), q.Written, q.Read, q.Other, q.Key, q.Value, q.Correct)
+	}
+	for _, doubt := range c.doubts {
+		_, err = fmt.Fprintf(c.out, "\nCheck this: %s.\n", env.Printable(doubt))
 	}
 	return err
 }

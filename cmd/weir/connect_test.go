@@ -161,3 +161,29 @@ func TestConnectPrintsNextSteps(t *testing.T) {
 		t.Errorf("%d: %s%s", code, out, errs)
 	}
 }
+
+// Only their names tell these files apart, and the mapping of each accepts the records of the others.
+func TestConnectShowsTheFiguresOfFilesNamedAfterTheirTopics(t *testing.T) {
+	dir := t.TempDir()
+	var files []string
+	for _, f := range [][2]string{{"order-created", "10.50"}, {"payment-succeeded", "10.50"}, {"payment-refunded", "0.50"}} {
+		files = append(files, filepath.Join(dir, f[0]+".ndjson"))
+		record := `{"orderId":"o-1","amount":"` + f[1] + `","currency":"EUR","createdAt":"2026-01-31T09:15:02Z"}`
+		if err := os.WriteFile(files[len(files)-1], []byte(record), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	config := filepath.Join(dir, "weir.yaml")
+
+	code, out, errs := inProcess(t, append([]string{"connect", "--write", config}, files...)...)
+	before, _, _ := strings.Cut(strings.Join(strings.Fields(out), " "), "Saved the configuration")
+	const want = "Orders 1 (1 paid, 0 cancelled) Order totals 10.50 EUR Refunds 0.50 EUR Sales 10.00 EUR"
+	if code != 0 || !strings.Contains(before, want) || strings.Contains(out, "Check this") {
+		t.Fatalf("weir connect: %d: %s%s", code, out, errs)
+	}
+
+	code, out, errs = inProcess(t, append([]string{"connect", "try", "--config", config}, files...)...)
+	if code != 0 || !strings.Contains(out, "1 order.created, 1 payment.captured, 1 payment.refunded") {
+		t.Errorf("weir connect try: %d: %s%s", code, out, errs)
+	}
+}

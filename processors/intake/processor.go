@@ -47,7 +47,8 @@ func (g *processor) Process(in logic.Input, r *logic.Record) error {
 		return g.send(s, in, r)
 	}
 	var err error
-	s.parts, err = g.finder.Parts(s.parts[:0], r.Value, event.Origin{Topic: r.Topic, Key: r.Key, Headers: in.Headers})
+	at := event.Origin{Topic: r.Topic, Key: r.Key, Headers: in.Headers, Timestamp: r.Timestamp}
+	s.parts, err = g.finder.Parts(s.parts[:0], r.Value, at)
 	switch {
 	case event.IsMalformed(err):
 		in.Refuse(err)

@@ -335,7 +335,7 @@ func (g *processor) read(ev *event.Event, r *logic.Record, in logic.Input, now t
 			Detail: fmt.Sprintf("topic %s is not a configured source", r.Topic)}
 	}
 	if !parser.IsWhole() { // intake has already split records that contain several events
-		at := event.Origin{Topic: r.Topic, Key: r.Key}
+		at := event.Origin{Topic: r.Topic, Key: r.Key, Timestamp: r.Timestamp}
 		if in != nil {
 			at.Headers = in.Headers
 		}

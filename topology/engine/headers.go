@@ -6,9 +6,10 @@ import (
 	"weir/topology/event"
 )
 
-// OriginOf returns a record's topic, key and headers, which field mappings can read in addition to its value.
+// OriginOf returns a record's topic, key, headers and timestamp, which mappings can read in addition to its value.
 func OriginOf(r *kgo.Record) event.Origin {
-	return event.Origin{Topic: r.Topic, Key: string(r.Key), Headers: func() map[string][]byte { return HeadersOf(r) }}
+	return event.Origin{Topic: r.Topic, Key: string(r.Key), Headers: func() map[string][]byte { return HeadersOf(r) },
+		Timestamp: event.UnixMilli(r.Timestamp.UnixMilli())}
 }
 
 // HeadersOf returns a record's headers by name. If a name is repeated, the last value wins.

@@ -16,8 +16,10 @@
 // What cannot be read is a *Malformed: a Reason from a closed set, the field, and the value it was refused for.
 // DeadLetterHeaders describes it on the dead-letter topic. An event whose key is not its order_id is for CheckKey to refuse.
 //
-// A record may have several events, and a mapping may read the record's key, headers and topic. Then Parts (part.go) makes
-// one record of each event first, which a Parser reads like any other.
+// A record may have several events, and a mapping may read the record's key, headers, topic and timestamp. Then Parts
+// (part.go) makes one record of each event first, which a Parser reads like any other.
+//
+// formula.go computes an amount that a record doesn't state, such as the sum of its lines.
 //
 // CloudEvent (cloudevent.go) takes a record out of the envelope of CloudEvents, before a Parser reads it.
 //

@@ -19,7 +19,7 @@ import (
 type Mapping struct {
 	// Fields gives each field's source in the record: a path (user_id, customer.id, items[0].category, ["dotted.name"]), a
 	// template ({event_type}:{order_id}), or alternatives of both separated by "|", of which the first present one counts.
-	// An empty source is none.
+	// An amount can be a formula (lines[].price * lines[].quantity + shipping). An empty source is none.
 	Fields map[string]string `yaml:"fields" json:"fields,omitempty"`
 	// Constants give a field the same value in every record.
 	Constants map[string]string `yaml:"constants" json:"constants,omitempty"`
@@ -53,6 +53,9 @@ type Mapping struct {
 	// Each reads further events in lists of the record, by the path of the list: order.payments. The mapping of a list begins at
 	// its elements, and reads what is around them as $parent. "[]" is a record that is a list itself.
 	Each map[string]Listed `yaml:"each" json:"each,omitempty"`
+	// Unwrap takes records out of the envelopes of Kafka Connect and Debezium, although the mapping reads "payload",
+	// "before" or "after". Those are then the record's own fields, like the payload of an outbox row.
+	Unwrap bool `yaml:"unwrap" json:"unwrap,omitempty"`
 	// Inherit reads every field that is not in Fields or Constants under its canonical name.
 	Inherit bool `yaml:"inherit" json:"inherit,omitempty"`
 }
@@ -86,11 +89,12 @@ func compile(m Mapping, attributes []Attribute, reads func(field) bool) (p *Pars
 	if p.split, err = splitOf(m, p.root, attributes, reads); err != nil {
 		return nil, err
 	}
-	p.knowsZone = p.zonesKnown()
+	p.knowsZone, p.readsData = p.zonesKnown(), p.hasDataPath()
 	for name := range m.Each {
 		outer, _, _ := strings.Cut(name, ".")
 		p.unwraps = p.unwraps && !slices.Contains(enveloped, outer)
 	}
+	p.unwraps = p.unwraps || m.Unwrap
 	return p, nil
 }
 
@@ -107,6 +111,19 @@ func (p *Parser) zonesKnown() bool {
 	isLocal := func(reader *Parser) bool { return reader.zone.Location != time.UTC }
 	return !slices.ContainsFunc(readers, func(reader *Parser) bool { return reader.zone.Location == nil }) &&
 		slices.ContainsFunc(readers, isLocal)
+}
+
+// hasDataPath reports whether the mapping reads the member "data", where a CloudEvent has its payload.
+func (p *Parser) hasDataPath() bool {
+	readers := []*Parser{p}
+	if p.split != nil {
+		readers = p.split.all(p)
+		if slices.ContainsFunc(p.split.lists, func(l list) bool { return len(l.path) > 0 && l.path[0] == "data" }) {
+			return true
+		}
+	}
+	hasPath := func(reader *Parser) bool { return reader.root.names.find([]byte("data")) != nil }
+	return slices.ContainsFunc(readers, hasPath)
 }
 
 // enveloped are the members of envelopes that hold a record. A mapping that reads one reads the envelope itself.
@@ -361,7 +378,12 @@ func (c *compilation) field(f field) error {
 			sources = c.mapping.toldApart(expression)
 		}
 		var err error
-		if terms, err = tree.terms(sources, f.textual()); err != nil {
+		if !f.ofItem() && (f.form() == formMoney || f.form() == formPart) {
+			terms, err = tree.amountTerms(sources, c.parser.amounts.mark)
+		} else {
+			terms, err = tree.terms(sources, f.textual())
+		}
+		if err != nil {
 			return fmt.Errorf("fields.%s: %w", f, err)
 		}
 		if isGuess { // Redact must still find a card's number and a house number

@@ -7,6 +7,7 @@ import (
 
 	"weir/topology/event/envelope"
 	"weir/topology/event/jsonscan"
+	"weir/topology/internal/payload"
 	"weir/topology/spelling"
 )
 
@@ -53,6 +54,7 @@ type Parser struct {
 	decoder           Decoder       // nil: all records are JSON
 	enricher          Enricher      // nil: events stay as they are
 	unwraps           bool          // the mapping doesn't read envelopes itself
+	readsData         bool          // the mapping may be that of CloudEvents, whose data can be in base64
 	knowsZone         bool          // all of the record's events know the zone of local times
 	without           [streams]bool // whose events are refused
 	byReference       bool          // events that name a payment or parcel need no order id
@@ -165,10 +167,15 @@ func (p *Parser) open(w *walk, record []byte) (err error) {
 		}
 		if w.unwrapped, ok = unwrap(w.unwrapped[:0], w.data); ok {
 			w.data = w.unwrapped
-			return checkUnwrapped(w.data)
+			err = checkUnwrapped(w.data)
 		}
 	}
-	return nil
+	w.data = payload.Unquote(w.data)
+	if p.readsData {
+		w.data = payload.DecodeData(w.data)
+	}
+	w.size = len(w.data)
+	return err
 }
 
 // readAll makes the event of what the walk found.
@@ -317,6 +324,10 @@ func (w *walk) lookup(s *source) ([]byte, jsonscan.Kind) {
 				if raw, kind = s.meaning(raw, kind); kind != jsonscan.None {
 					return raw, kind
 				}
+			}
+		case t.formula != nil:
+			if raw, kind := t.formula.evaluate(w.data[:w.size]); kind != jsonscan.None {
+				return raw, kind
 			}
 		case t.parts != nil:
 			if text, kind := w.compose(t.parts); kind != jsonscan.None {

@@ -13,7 +13,8 @@ import (
 )
 
 // A part is a self-contained record for a single event. Parts are needed when a source record contains several events,
-// or when the mapping reads the Kafka key, topic or headers. A part is the event's JSON with extra members in front:
+// or when the mapping reads the Kafka key, topic, headers or timestamp. A part is the event's JSON with extra members
+// in front:
 //
 //	{"$part":"payments[0]","$key":"o-1","$topic":"orders.de","$headers":{"event-type":"paid"},"$parent":{"id":"o-1"},…}
 //
@@ -34,12 +35,13 @@ const sampleBegins = partBegins + `?",`
 
 // Names of the extra members in a part.
 const (
-	partName    = "$part"
-	keyName     = "$key"
-	topicName   = "$topic"
-	headersName = "$headers"
-	parentName  = "$parent"
-	valueName   = "$value" // holds an array element that isn't an object
+	partName      = "$part"
+	keyName       = "$key"
+	topicName     = "$topic"
+	headersName   = "$headers"
+	timestampName = "$timestamp"
+	parentName    = "$parent"
+	valueName     = "$value" // holds an array element that isn't an object
 )
 
 // noObject prefixes the name of a part whose array element isn't an object.
@@ -50,6 +52,8 @@ type Origin struct {
 	Topic   string
 	Key     string
 	Headers func() map[string][]byte // nil if the record has no headers
+
+	Timestamp UnixMilli // 0 if it is unknown
 }
 
 // split describes how to split a record into parts.
@@ -80,13 +84,14 @@ type list struct {
 
 // extras lists what a mapping reads from outside the event's own JSON. Nodes that it doesn't read are nil.
 type extras struct {
-	key, topic, headers, parent *node
-	words                       []int // indexes into the words of the topic name, as in $topic[1]
+	key, topic, headers, timestamp, parent *node
+	words                                  []int // indexes into the words of the topic name, as in $topic[1]
 }
 
 func extrasOf(root *node) (b extras) {
 	b.key, b.topic = root.names.find([]byte(keyName)), root.names.find([]byte(topicName))
 	b.headers, b.parent = root.names.find([]byte(headersName)), root.names.find([]byte(parentName))
+	b.timestamp = root.names.find([]byte(timestampName))
 	for i := range maxIndex + 1 {
 		if root.names.find([]byte(wordName(i))) != nil {
 			b.words = append(b.words, i)
@@ -96,7 +101,8 @@ func extrasOf(root *node) (b extras) {
 }
 
 func (b *extras) none() bool {
-	return b.key == nil && b.topic == nil && b.headers == nil && b.parent == nil && len(b.words) == 0
+	return b.key == nil && b.topic == nil && b.headers == nil && b.timestamp == nil && b.parent == nil &&
+		len(b.words) == 0
 }
 
 // wordName returns the member name for word i of the topic name.

@@ -40,12 +40,12 @@ types: {placed: order.created}
 		return map[string][]byte{"event-type": []byte("placed"), "ce_id": []byte(`e"1`), "binary": {0xff}}
 	}
 	for key, want := range map[string]string{"o-1": "o-1", `{"order":"o-2","region":"eu"}`: "o-2", "17": "17", `"o-3"`: "o-3"} {
-		e := partsOf(t, p, `{"at":1767268800,"shop":"web"}`, Origin{"orders.de", key, headers})[0]
+		e := partsOf(t, p, `{"at":1767268800,"shop":"web"}`, Origin{Topic: "orders.de", Key: key, Headers: headers})[0]
 		if e.OrderID != want || e.ID != `e"1` || e.Type != OrderCreated || e.Country != "DE" || e.Channel != "orders.de/web" {
 			t.Errorf("key %s: %+v", key, e)
 		}
 	}
-	parts, err := p.Parts(nil, []byte(`{}`), Origin{"orders", "\xff\x01", nil})
+	parts, err := p.Parts(nil, []byte(`{}`), Origin{Topic: "orders", Key: "\xff\x01"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -285,7 +285,8 @@ func FuzzParts(f *testing.F) {
 	}
 	parsers := []*Parser{mapped(f, documentMapping), mapped(f, partMapping)}
 	f.Fuzz(func(t *testing.T, record []byte, key string) {
-		at := Origin{"orders.de", key, func() map[string][]byte { return map[string][]byte{"a": record[:min(len(record), 9)]} }}
+		at := Origin{Topic: "orders.de", Key: key,
+			Headers: func() map[string][]byte { return map[string][]byte{"a": record[:min(len(record), 9)]} }}
 		WithOrigin(record, at, len(key)%2 == 0)
 		for _, p := range parsers {
 			parts, err := p.Parts(nil, record, at)

@@ -9,12 +9,14 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"weir/topology/internal/payload"
 )
 
 // A source expression says where a mapped field comes from: alternatives separated by "|", the first one present wins.
 // An alternative is a path (customer.id, items[0].category, ["dotted.name"]) or a template ({event_type}:{order_id}) whose
-// parts must all be present. Paths that begin with $key, $topic, $headers or $parent lead to what is beside the record, see
-// part.go.
+// parts must all be present. An amount can also be a formula, see formula.go. Paths that begin with $key, $topic,
+// $headers, $timestamp or $parent lead to what is beside the record, see part.go.
 
 // step goes one level down: to a member by name, or, with an empty name, to an element by index.
 type step struct {
@@ -81,11 +83,12 @@ func parsePath(path string) ([]step, error) {
 	return steps, nil
 }
 
-// term is one alternative: a slot, a constant, or a template.
+// term is one alternative: a slot, a constant, a template or a formula.
 type term struct {
 	slot     int // −1 when it is no path
 	constant []byte
 	parts    []part
+	formula  *formula
 }
 
 // part is a piece of a template: a slot's text, or, with slot −1, the literal.
@@ -98,14 +101,15 @@ type part struct {
 type node struct {
 	mayRepeat bool // if the name is given twice, the first value counts
 
-	path  string
-	slot  int  // where its value is noted
-	text  bool // some field keeps its text
-	names names
-	elems []*node // by index; nil where nobody looks
-	all   *node   // any element, on the way to an order's lines
-	last  int     // of such an element: the last slot inside
-	each  *node   // the lines of an order: the tree of each element, which has slots of its own
+	path   string
+	slot   int  // where its value is noted
+	text   bool // some field keeps its text
+	names  names
+	elems  []*node // by index; nil where nobody looks
+	all    *node   // any element, on the way to an order's lines
+	last   int     // of such an element: the last slot inside
+	amount *node   // the member "amount", which an object may have as units and nanos
+	each   *node   // the lines of an order: the tree of each element, which has slots of its own
 }
 
 // names finds a node's members by name.
@@ -217,6 +221,9 @@ func (t *tree) at(steps []step) (*node, error) {
 			if next = n.names.find([]byte(s.name)); next == nil {
 				next = &node{slot: t.slots, path: strings.TrimPrefix(n.path+"."+s.name, ".")}
 				n.names.add(s.name, next)
+				if s.name == payload.AmountName {
+					n.amount = next
+				}
 				t.slots++
 			}
 		} else if s.index == every {
@@ -271,7 +278,8 @@ func (t *tree) slotOf(path string, text bool) (int, error) {
 		return 0, err
 	}
 	if slices.Contains(steps, step{index: every}) {
-		return 0, fmt.Errorf("invalid path %q: [] is only allowed in fields.items; use an index such as [0]", path)
+		return 0, fmt.Errorf("invalid path %q: [] is only allowed in fields.items and amounts; "+
+			"use an index such as [0]", path)
 	}
 	t.added = append(t.added, memberNameOf(steps))
 	if t.around != nil && steps[0].name == parentName && len(steps) > 1 {
@@ -314,6 +322,25 @@ func (t *tree) terms(expression string, text bool) ([]term, error) {
 			return nil, err
 		}
 		all = append(all, term{slot: slot})
+	}
+	return all, nil
+}
+
+// amountTerms is like terms, for a field that may also have formulas.
+func (t *tree) amountTerms(expression string, mark byte) (all []term, err error) {
+	for alternative := range alternatives(expression) {
+		one := []term{{slot: -1}}
+		if isFormula(alternative) {
+			one[0].formula, err = t.parseFormula(alternative, mark)
+		} else if alternative != "" {
+			one, err = t.terms(alternative, false)
+		} else {
+			_, err = parsePath(alternative)
+		}
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, one...)
 	}
 	return all, nil
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"weir/topology/event/jsonscan"
+	"weir/topology/internal/payload"
 )
 
 // A record may have a plain email and postal address, but its event has only their hashes. Before weir writes such a
@@ -156,11 +157,12 @@ func (p *Parser) hiderFor(record []byte) *hider {
 	}
 	var address, place []byte
 	if reader != nil && slices.ContainsFunc(reader.streets, func(name []byte) bool {
-		return bytes.Contains(record, name)
+		return bytes.Contains(record, name) || payload.HasBase64(record)
 	}) {
 		address, place = reader.addressPseudonyms(record)
 	}
-	if address == nil && bytes.IndexByte(record, '@') < 0 && !bytes.Contains(record, []byte(`\u0040`)) {
+	mayHaveEmail := bytes.IndexByte(record, '@') >= 0 || bytes.Contains(record, []byte(`\u0040`))
+	if address == nil && !mayHaveEmail && !payload.HasBase64(record) {
 		return nil
 	}
 	if p.split != nil {

@@ -184,7 +184,7 @@ func (m Mapping) Merge(over Mapping) Mapping {
 		m.Events = over.Events
 	}
 	m.Absent = slices.Concat(m.Absent, over.Absent)
-	m.Inherit = m.Inherit || over.Inherit
+	m.Inherit, m.Unwrap = m.Inherit || over.Inherit, m.Unwrap || over.Unwrap
 	return m
 }
 

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"weir/topology/event/jsonscan"
+	"weir/topology/internal/payload"
 )
 
 // content returns what the field's values are expected to be.
@@ -104,11 +105,12 @@ func (p *Parser) contentAt(m memberName) content {
 // Redact returns a record without card numbers, even in fields that the mapping doesn't read. In JSON, it also replaces
 // the plain addresses that the mapping hashes. Call it before storing a record as it was sent. The record may be
 // invalid; if it is valid, it still parses to the same event. Redact doesn't modify its argument, and returns it if
-// there is nothing to remove.
+// there is nothing to remove or decode.
 func (p *Parser) Redact(record []byte) []byte {
 	if IsEncoded(record) {
 		return p.redactEncoded(record)
 	}
+	record = payload.DecodeData(record) // neither masks nor erasure would find anything in base64
 	h := p.hiderFor(record)
 	if h == nil && !mayHaveCardNumberInJSON(record) {
 		return record
@@ -209,8 +211,8 @@ func (p *Parser) redactToken(token []byte, at memberName, h *hider, found *[]str
 	}
 	text, c, masked := string(unquoted(token)), p.contentAt(at), ""
 	isString, isValid := token[0] == '"', json.Valid(token)
-	if inside := embedded(token); isString && inside[0] != '"' {
-		text, masked = string(inside), string(p.redactJSON(inside, at.name, h, found))
+	if inside := payload.Embedded(token); isString && inside[0] != '"' {
+		text, masked = string(inside), string(p.redactJSON(payload.DecodeData(inside), at.name, h, found))
 	} else if masked = maskCards(text, c, found); masked != text && isValid && !isString {
 		masked = cardMask
 	}

@@ -49,7 +49,7 @@ func (p *Parser) Finder() *Parser {
 	if err != nil {
 		panic(err) // unreachable: the full mapping has already compiled
 	}
-	finder.unwraps, finder.knowsZone = p.unwraps, p.knowsZone
+	finder.unwraps, finder.knowsZone, finder.readsData = p.unwraps, p.knowsZone, p.readsData
 	if p.split != nil { // split records exactly as p does, because p parses the parts later
 		s := split{level: p.split.level, own: p.split.own}
 		if finder.split != nil {

@@ -12,6 +12,7 @@ import (
 
 	"weir/topology/event/envelope"
 	"weir/topology/event/jsonscan"
+	"weir/topology/internal/payload"
 )
 
 // splitter splits one record into parts.
@@ -29,7 +30,7 @@ type splitter struct {
 func (s *splitter) list(l *list, name string, in [][]byte) (found bool, err error) {
 	value := in[len(in)-1]
 	for _, step := range l.path {
-		value = embedded(value)
+		value = payload.Embedded(value)
 		inner := []byte(nil)
 		twice := false
 		envelope.EachMember(value, func(name, v []byte) {
@@ -42,7 +43,7 @@ func (s *splitter) list(l *list, name string, in [][]byte) (found bool, err erro
 		}
 		value = inner
 	}
-	value = embedded(value[jsonscan.Space(value, 0):])
+	value = payload.Embedded(value[jsonscan.Space(value, 0):])
 	if len(value) == 0 || value[0] == 'n' {
 		return false, nil
 	}
@@ -124,6 +125,10 @@ func (s *splitter) add(name string, b *extras, in [][]byte, object []byte) error
 		member(headersName)
 		part = appendHeaders(part, b.headers, s.at.Headers())
 	}
+	if b.timestamp != nil && s.at.Timestamp > 0 && !hasTimestamp(object) {
+		member(timestampName)
+		part = strconv.AppendInt(part, int64(s.at.Timestamp), 10)
+	}
 	if b.parent != nil {
 		member(parentName)
 		part = appendRead(part, b.parent, in)
@@ -139,6 +144,11 @@ func (s *splitter) add(name string, b *extras, in [][]byte, object []byte) error
 	}
 	s.dst = append(s.dst, part)
 	return nil
+}
+
+// hasTimestamp reports whether an object is a sample that has its own $timestamp, which WithOrigin has put there.
+func hasTimestamp(object []byte) bool {
+	return bytes.HasPrefix(object, []byte(`{"$`)) && valueAt(object, []step{{name: timestampName}}) != nil
 }
 
 // readKey returns the record's key as JSON. A key that isn't already a JSON object or string is quoted. It returns nil
@@ -202,9 +212,9 @@ func appendHeaders(dst []byte, read *node, headers map[string][]byte) []byte {
 // everything is a sentinel node that selects all members.
 var everything = new(node)
 
-// WithOrigin returns the record with its key and all its headers added as members, for inferring a mapping from
-// samples. A record that isn't a JSON object is returned without them. Set the local flag if the mapping has a time
-// zone; see KnowsZone.
+// WithOrigin returns the record with its key, its timestamp and all its headers added as members, for inferring a
+// mapping from samples. A record that isn't a JSON object is returned without them. Set the local flag if the mapping
+// has a time zone; see KnowsZone.
 func WithOrigin(record []byte, at Origin, local bool) []byte {
 	unwrap := envelope.Unwrap
 	if local {
@@ -213,9 +223,10 @@ func WithOrigin(record []byte, at Origin, local bool) []byte {
 	if inside, ok := unwrap(nil, record); ok {
 		record = inside
 	}
+	record = payload.DecodeData(payload.Unquote(record))
 	s := splitter{parser: Canonical(), at: at}
 	if !envelope.EachMember(record, func([]byte, []byte) {}) ||
-		s.add("", &extras{key: everything, headers: everything}, nil, record) != nil {
+		s.add("", &extras{key: everything, headers: everything, timestamp: everything}, nil, record) != nil {
 		return record
 	}
 	rest, ok := bytes.CutPrefix(s.dst[0], []byte(partBegins+`",`))

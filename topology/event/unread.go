@@ -8,6 +8,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"weir/topology/event/envelope"
+	"weir/topology/internal/payload"
 )
 
 // Unread returns the sorted paths in a record, such as customer.email, that the parser doesn't use for events of type
@@ -45,6 +46,7 @@ func (p *Parser) unread(record []byte, t Type) []string {
 			record = inside
 		}
 	}
+	record = payload.DecodeData(payload.Unquote(record))
 	u := unread{
 		in:    jsontext.NewDecoder(bytes.NewReader(record), jsontext.AllowDuplicateNames(true)),
 		lines: t == 0 || t.stream() == orders || t.CoversItems(),
@@ -61,10 +63,17 @@ func (p *Parser) unread(record []byte, t Type) []string {
 		line.object(p.isLine, "", slotsOf(p.lines, p.lineSlots), nil)
 		u.found = slices.DeleteFunc(u.found, func(path string) bool { return !slices.Contains(line.found, path) })
 	}
+	u.found = slices.DeleteFunc(u.found, func(path string) bool { return isInFormula(sources, path) })
 	slices.Sort(u.found)
 	return slices.DeleteFunc(slices.Compact(u.found), func(path string) bool {
 		return strings.HasPrefix(path, "$") && bytes.HasPrefix(record, []byte(partBegins)) || p.split != nil && p.split.reads(path)
 	})
+}
+
+// isInFormula reports whether one of the sources computes its amount from the value at a path.
+func isInFormula(sources []source, path string) bool {
+	reads := func(t term) bool { return t.formula != nil && t.formula.reads(path) }
+	return slices.ContainsFunc(sources, func(s source) bool { return slices.ContainsFunc(s.rest, reads) })
 }
 
 // slotsOf returns, for each slot, whether any of the sources reads it.
@@ -106,6 +115,9 @@ func (u *unread) object(n *node, path string, read, ofLines []bool) bool {
 			return false
 		}
 		name := token.String()
+		if isPart := name == "units" || name == "nanos"; isPart && n.amount != nil && n.names.find([]byte(name)) == nil {
+			name = payload.AmountName
+		}
 		place := name
 		if path != "" {
 			place = path + "." + name
@@ -135,6 +147,12 @@ func (u *unread) value(n *node, path string, read, ofLines []bool) bool {
 	switch string(value) {
 	case "null", `""`, "{}", "[]":
 		return true
+	}
+	if inside := payload.Embedded(value); n != nil && value[0] == '"' && inside[0] != '"' {
+		outer := u.in
+		defer func() { u.in = outer }()
+		u.in = jsontext.NewDecoder(bytes.NewReader(inside), jsontext.AllowDuplicateNames(true))
+		return u.value(n, path, read, ofLines)
 	}
 	if n == nil || !read[n.slot] {
 		u.found = append(u.found, path)

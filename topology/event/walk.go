@@ -7,6 +7,7 @@ import (
 	"unsafe"
 
 	"weir/topology/event/jsonscan"
+	"weir/topology/internal/payload"
 )
 
 // span is where a value stands in the record, without a string's quotes. The zero span is absent.
@@ -23,6 +24,8 @@ const (
 // walk is one pass over one record: it checks all of the record and notes where the values stand that the tree names.
 type walk struct {
 	data     []byte
+	size     int  // of the record, without what extend has appended
+	isCopy   bool // whether extend has copied the record
 	maxLines int
 
 	spans     []span // of the record or, inside one, of an order's line; by slot
@@ -66,6 +69,7 @@ func begin(record []byte, p *Parser) *walk {
 	w.lineSpans, w.lines = w.lineSpans[:0], 0
 	w.unescaped, w.composed = w.unescaped[:0], w.composed[:0]
 	w.linesBad, w.linesTooMany, w.placeholders = false, false, 0
+	w.size, w.isCopy = len(record), false
 	w.textBytes, w.twice, w.left, w.members = 0, "", 0, 0
 	if p.finds {
 		w.left = p.slots
@@ -134,9 +138,12 @@ func (w *walk) value(i int, n *node, depth int) int {
 		case c == '{' && n.names.inner:
 			at.kind = jsonscan.Null
 			w.left--
+			if n.amount != nil {
+				return w.objectOrMoney(i, n, depth)
+			}
 			return w.object(i, n, depth)
 		case c == '"' && (n.names.inner || n.each != nil):
-			if inside := embedded(w.data[i:]); inside[0] != '"' {
+			if inside := payload.Embedded(w.data[i:]); inside[0] != '"' {
 				return w.embedded(i, inside, n, depth)
 			}
 		case c == '[' && (n.each != nil || n.elems != nil || n.all != nil):
@@ -171,35 +178,42 @@ func (w *walk) embedded(i int, inside []byte, n *node, depth int) int {
 	if fault != jsonscan.OK {
 		return w.fail(end, fault)
 	}
-	from := len(w.data)
-	w.data = append(w.data[:from:from], inside...)
-	if at := w.value(from, n, depth+1); at < 0 {
+	if at := w.value(w.extend(inside), n, depth+1); at < 0 {
 		return at
 	}
 	return end
 }
 
-// embedded returns the object or array that a text at the beginning of data holds; otherwise data.
-func embedded(data []byte) []byte {
-	if len(data) < 2 || data[0] != '"' {
-		return data
+// objectOrMoney walks an object whose amount the mapping reads. If it has units and nanos instead, their sum is
+// appended to the record, so that the amount's span can lead there.
+func (w *walk) objectOrMoney(i int, n *node, depth int) int {
+	end := w.object(i, n, depth)
+	at := &w.spans[n.amount.slot]
+	if end < 0 || at.kind != jsonscan.None {
+		return end
 	}
-	end, kind, fault := jsonscan.Text(data, 1)
-	if fault != jsonscan.OK {
-		return data
+	amount := payload.Amount(w.data[i:end])
+	if amount == nil {
+		return end
 	}
-	text := data[1:end]
-	if kind == jsonscan.Escaped {
-		text = jsonscan.AppendUnescaped(nil, text)
+
+	from := w.extend(amount)
+	*at = span{int32(from), int32(len(w.data)), jsonscan.Number}
+	if amount[0] == '"' {
+		*at = span{at.start + 1, at.end - 1, jsonscan.String}
 	}
-	text = text[jsonscan.Space(text, 0):]
-	if len(text) == 0 || text[0] != '{' && text[0] != '[' {
-		return data
+	return end
+}
+
+// extend appends text to the record, and returns where it starts. The first call copies the record, which belongs to
+// the caller.
+func (w *walk) extend(text []byte) (from int) {
+	from = len(w.data)
+	if !w.isCopy {
+		w.data, w.isCopy = w.data[:from:from], true
 	}
-	if end, _, fault := jsonscan.Value(text, 0, 1); fault != jsonscan.OK || jsonscan.Space(text, end) != len(text) {
-		return data
-	}
-	return text
+	w.data = append(w.data, text...)
+	return from
 }
 
 // again refuses a name that is given twice: readers differ in which value they take, so neither is safe.

@@ -97,7 +97,7 @@ func (r *Reader) corrected(l *Letter, rec *kgo.Record, c *LetterCorrection) (*kg
 		record.Value = r.cfg.Redact(l.Place.Topic, record.Value)
 	}
 
-	check := r.cfg.Sources[l.Place.Topic]
+	check := r.checksFor(l)[l.Place.Topic]
 	if c.Key != nil {
 		record.Key = []byte(*c.Key)
 		return record, check.run(record.Key, record.Value)

@@ -26,6 +26,8 @@ type Config struct {
 	// Sources are the topics whose records can be replayed. Each has a check of whether its parser would take a record
 	// now; topics between groups have nil. With Deliver, alerts is among them.
 	Sources map[string]Check
+	// CheckWith, if set, returns the check of a source topic for a record with these headers, which a mapping may read.
+	CheckWith func(topic string, headers map[string][]byte) Check
 	// Deliver sends an alert to a receiver that did not take it; nil: no receivers are known.
 	Deliver func(ctx context.Context, receiver string, value []byte) error
 	Logger  *slog.Logger     // nil: silent
@@ -118,7 +120,7 @@ func (r *Reader) read(ctx context.Context, id ID) (found *Letter, record *kgo.Re
 	defer cancel()
 	err = r.pick(ctx, []ID{id}, func(rec *kgo.Record) error {
 		if l, _ := decode(rec, wholeValue); l != nil {
-			l.Replay, l.Correctable = judge(l, r.cfg.Sources, rec.Key, rec.Value), isCorrectable(l, r.cfg.Sources)
+			l.Replay, l.Correctable = judge(l, r.checksFor(l), rec.Key, rec.Value), isCorrectable(l, r.cfg.Sources)
 			found, record = l, rec
 		}
 		return nil
@@ -181,7 +183,7 @@ func (r *Reader) look(ctx context.Context) error {
 func (r *Reader) judgeAgain() {
 	for _, l := range r.index.letters {
 		if l.value != nil {
-			l.Replay = judge(l, r.cfg.Sources, l.key, l.value)
+			l.Replay = judge(l, r.checksFor(l), l.key, l.value)
 		}
 	}
 }
@@ -254,7 +256,7 @@ func (r *Reader) take(records []*kgo.Record) {
 		if l == nil {
 			continue
 		}
-		l.Replay, l.Correctable = judge(l, r.cfg.Sources, rec.Key, rec.Value), isCorrectable(l, r.cfg.Sources)
+		l.Replay, l.Correctable = judge(l, r.checksFor(l), rec.Key, rec.Value), isCorrectable(l, r.cfg.Sources)
 		if l.Reason == event.ReasonFuture && len(rec.Value) <= listedValue && len(rec.Key) <= shownKey {
 			l.key, l.value = slices.Clone(rec.Key), slices.Clone(rec.Value)
 		}

@@ -78,6 +78,18 @@ func (c Check) run(key, value []byte) (err error) {
 	return c(key, value)
 }
 
+// checksFor returns the checks to judge a letter by. That of its topic knows the headers that a replay will have.
+func (r *Reader) checksFor(l *Letter) map[string]Check {
+	if r.cfg.CheckWith == nil || r.cfg.Sources[l.Place.Topic] == nil || l.Reason == event.ReasonWebhook {
+		return r.cfg.Sources
+	}
+	headers := map[string][]byte{}
+	for _, h := range l.Headers {
+		headers[h.Name] = []byte(h.Value.Text)
+	}
+	return map[string]Check{l.Place.Topic: r.cfg.CheckWith(l.Place.Topic, headers)}
+}
+
 // judge decides on one letter, whose record has this key and value.
 func judge(l *Letter, sources map[string]Check, key, value []byte) ReplayVerdict {
 	check, source := sources[l.Place.Topic]

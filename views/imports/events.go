@@ -73,6 +73,10 @@ func readEvents(ctx context.Context, files []File, o Options, now time.Time, r *
 		seen: map[uint64]bool{}, seed: maphash.MakeSeed(), report: r, now: event.UnixMilli(now.UnixMilli()),
 		store: o.Store, summarized: map[[2]int]int64{}}
 	for _, f := range files {
+		parser := cmp.Or(f.parser, o.Parser)
+		if sources, ok := parser.(interface{ ParserFor(file string) Parser }); ok { // a file may be named after its topic
+			parser = sources.ParserFor(f.Name)
+		}
 		for record, err := range records(ctx, f, o.Parser) {
 			if err == nil && len(l.seen) > maxLogEvents {
 				err = fmt.Errorf("more than %d events are too many to check; send them with weir replay", maxLogEvents)
@@ -83,7 +87,7 @@ func readEvents(ctx context.Context, files []File, o Options, now time.Time, r *
 			if err != nil {
 				return nil, errors.Join(fmt.Errorf("reading %s: %w", f.Name, err), l.close())
 			}
-			if l.addRecord(f.Name, record, cmp.Or(f.parser, o.Parser)); r.Read%10_000 == 0 {
+			if l.addRecord(f.Name, record, parser); r.Read%10_000 == 0 {
 				o.Progress(Progress{Stage: Reading, Done: r.Read})
 			}
 		}

@@ -142,7 +142,7 @@ func inferFormat(samples [][]byte, name string, a *Answers) (Parser, []string) {
 	if err != nil {
 		return nil, nil
 	}
-	m, doubts := shape.Mapping, slices.Clone(shape.Assumed)
+	m, doubts := shape.Mapping, slices.Concat(shape.Assumed, shape.Questions)
 	m.TimeZone = cmp.Or(a.TimeZone, m.TimeZone)
 	doubts = slices.DeleteFunc(doubts, func(assumed string) bool {
 		return a.Currency != "" && strings.HasSuffix(assumed, "(--currency)") ||

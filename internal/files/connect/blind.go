@@ -16,10 +16,15 @@ import (
 type Supply struct {
 	has    map[string]bool // event types and fields
 	orders map[string]*table.Order
+
+	refused  map[string]int // events, by the name of their topic or file
+	repriced int            // records that place an order again, with another total
 }
 
 // NewSupply returns an empty Supply.
-func NewSupply() *Supply { return &Supply{has: map[string]bool{}, orders: map[string]*table.Order{}} }
+func NewSupply() *Supply {
+	return &Supply{has: map[string]bool{}, orders: map[string]*table.Order{}, refused: map[string]int{}}
+}
 
 // Try is like Look.Try, and adds the resulting events to the supply. The callback is optional.
 func (s *Supply) Try(l *Look, sources *ingest.Sources, see func(r *Placed, isFirst bool)) Trial {
@@ -35,13 +40,22 @@ func (s *Supply) Try(l *Look, sources *ingest.Sources, see func(r *Placed, isFir
 		if s.orders[key] == nil {
 			s.orders[key] = new(table.Order)
 		}
+		if row := s.orders[key]; isPlacedAgain(row, r.Event) && l.Shape != nil && len(l.Shape.Mapping.Events) == 0 {
+			s.repriced++ // unlike a database row, an event has no reason to do that
+		}
 		orders.Step(&settings, s.orders[key], &orders.Input{Event: r.Event, Attributes: true}, new(orders.Output))
 	})
+	s.refused[l.Name] += t.Refused
 	t.Filled(s.has)
 	for name := range t.Types {
 		s.has[name] = true
 	}
 	return t
+}
+
+// isPlacedAgain reports whether an event places a known order with another total.
+func isPlacedAgain(o *table.Order, e *event.Event) bool {
+	return e.Type == event.OrderCreated && e.HasAmount && o.Created && o.TotalMinor != e.AmountMinor
 }
 
 // BlindRules returns, by rule id, the event types and fields without which a rule can't fire. Something occasional,

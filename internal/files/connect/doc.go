@@ -8,6 +8,7 @@
 //	try.go      runs the mappings on the samples
 //	tally.go    counts the results; also used by `weir connect try`
 //	blind.go    finds rules and metrics whose fields are missing
+//	figures.go  adds up the samples' orders and Sales, and says what is doubtful about them
 //	topics.go   samples a cluster's topics
 //	past.go     runs the mappings on a topic's recent history
 //	command.go  what `weir connect` reads from a cluster and writes to a file

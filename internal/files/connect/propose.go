@@ -5,8 +5,12 @@ import (
 	"cmp"
 	"errors"
 	"io"
+	"maps"
 	"path/filepath"
+	"regexp"
 	"slices"
+	"strings"
+	"time"
 
 	"weir/configs"
 	"weir/internal/shops/ingest"
@@ -123,11 +127,17 @@ func Propose(cfg *configs.Config, samples []Samples, currency string) (*Proposal
 		p.Looks = append(p.Looks, recognize(s, currency))
 	}
 	p.preferDedicatedSources()
+	if currency == "" {
+		p.shareCurrency()
+	}
 	streams := cfg.StreamTopics()
 	taken := map[string]bool{}
 	for i := range p.Looks {
 		look := &p.Looks[i]
 		if look.Omitted == nil && look.Provider == "" {
+			if look.Shape.Preset == "" && slices.Contains([]string{"orders", "payments", "shipments"}, look.Shape.Stream) {
+				look.Topic = cmp.Or(look.Topic, topicOfFile(look.Name))
+			}
 			look.Topic = cmp.Or(look.Topic, streams[look.Shape.Stream], look.Shape.Stream)
 			if taken[look.Topic] {
 				look.Omitted = ErrSameKind
@@ -147,6 +157,18 @@ func Propose(cfg *configs.Config, samples []Samples, currency string) (*Proposal
 		}
 	}
 	return p, p.findUnits(cfg)
+}
+
+var topicName = regexp.MustCompile(`^[\w.-]{1,249}$`)
+
+// topicOfFile returns the name of a file without its extension, if that is the name of a topic for one kind of event,
+// such as payment-failed. Otherwise it returns "".
+func topicOfFile(name string) string {
+	stem := strings.TrimSuffix(filepath.Base(name), filepath.Ext(name))
+	if topicName.MatchString(stem) && (infer.IsEventName(stem) || stem == "refunds") {
+		return stem
+	}
+	return ""
 }
 
 // enableStream registers the topic of an optional stream (accounts, inventory or products), which is turned on by
@@ -179,11 +201,22 @@ func (p *Proposal) preferDedicatedSources() {
 			case other.Omitted != nil:
 			case other.Provider != "" && provider.ByName(other.Provider).Pays:
 				orders.Leave("payments")
+			case other.Shape != nil && other.Shape.Stream == "payments" && !other.hasCaptures():
 			case other.Shape != nil && (other.Shape.Stream == "payments" || other.Shape.Stream == "shipments"):
 				orders.Leave(other.Shape.Stream)
 			}
 		}
 	}
+}
+
+// hasCaptures reports whether a source of payments reports money that arrives, rather than only failures or refunds.
+func (l *Look) hasCaptures() bool {
+	var types []string
+	for _, listed := range append([]event.Listed{{Mapping: l.Shape.Mapping}}, l.Shape.Mapping.Events...) {
+		types = slices.AppendSeq(append(types, listed.Constants["type"]), maps.Values(listed.Types))
+	}
+	isOwnNames := !slices.ContainsFunc(types, func(name string) bool { return name != "" })
+	return isOwnNames || slices.Contains(types, event.PaymentCaptured.String())
 }
 
 func recognize(s Samples, currency string) Look {
@@ -198,7 +231,7 @@ func recognize(s Samples, currency string) Look {
 		look.Topic, look.Provider = cmp.Or(s.Topic, p.Name), p.Name
 		return look
 	}
-	look.Shape, look.Omitted = infer.From(records, filepath.Base(s.Name), currency)
+	look.Shape, look.Omitted = inferShape(records, cmp.Or(s.Topic, filepath.Base(s.Name)), currency)
 	switch {
 	case s.err != nil:
 		look.Omitted = s.err
@@ -213,6 +246,78 @@ func recognize(s Samples, currency string) Look {
 		checkQuantity(look.Shape)
 	}
 	return look
+}
+
+// inferShape proposes a mapping. Records from a file that have no time are read as if they had just been sent to Kafka,
+// because the topic that they are samples of has timestamps.
+func inferShape(records [][]byte, name, currency string) (*infer.Shape, error) {
+	shape, err := infer.From(records, name, currency)
+	if !errors.Is(err, infer.ErrForeign) || slices.ContainsFunc(records, hasOrigin) {
+		return shape, err
+	}
+
+	sent := event.Origin{Timestamp: event.UnixMilli(time.Now().UnixMilli())}
+	dated := make([][]byte, len(records))
+	for i, record := range records {
+		dated[i] = event.WithOrigin(record, sent, true)
+	}
+	again, stillForeign := infer.From(dated, name, currency)
+	if stillForeign != nil {
+		return shape, err
+	}
+	again.Questions = append(again.Questions, "weir found no time, so each event counts when it is sent to Kafka. "+
+		"That is wrong for past orders: if they have a time, map it (time)")
+	return again, nil
+}
+
+// hasOrigin reports whether a sample has the members that event.WithOrigin adds.
+func hasOrigin(record []byte) bool { return bytes.HasPrefix(record, []byte(`{"$part":`)) }
+
+// shareCurrency replaces the default currency of the mappings that found none with the only one that the other samples
+// have. Otherwise, it asks for the currency.
+func (p *Proposal) shareCurrency() {
+	isGuess := func(assumed string) bool { return strings.HasSuffix(assumed, "(--currency)") }
+	stated := map[string]bool{}
+	for _, look := range p.Looks {
+		if look.Omitted == nil && look.Shape != nil && !slices.ContainsFunc(look.Shape.Assumed, isGuess) {
+			maps.Copy(stated, look.currencies())
+		}
+	}
+
+	for _, look := range p.Looks {
+		if look.Omitted != nil || look.Shape == nil || look.Mapping != nil {
+			continue
+		}
+		shape, fields := look.Shape, flat(&look.Shape.Mapping).Fields
+		switch i := slices.IndexFunc(shape.Assumed, isGuess); {
+		case i < 0:
+		case len(stated) == 1:
+			currency := slices.Collect(maps.Keys(stated))[0]
+			shape.Mapping.Defaults["currency"] = currency
+			shape.Assumed[i] = "amounts are in " + currency + ", like those of the other samples (--currency)"
+		case fields["total"]+fields["amount"] != "":
+			shape.Questions = append(shape.Questions, "the amounts have no currency, so weir reads them as "+
+				shape.Mapping.Defaults["currency"]+". If they aren't, choose another (--currency)")
+		}
+	}
+}
+
+// currencies returns the currencies that the samples state.
+func (l *Look) currencies() map[string]bool {
+	path, _, _ := strings.Cut(flat(&l.Shape.Mapping).Fields["currency"], " | ")
+	found := map[string]bool{}
+	parser, err := event.Compile(event.Mapping{Fields: map[string]string{"currency": cmp.Or(path, "currency")},
+		Constants: map[string]string{"id": "1", "order_id": "1", "type": "order.created",
+			"time": "2020-01-01T00:00:00Z"}})
+	if err != nil {
+		return found
+	}
+	for _, r := range l.Records {
+		if e, err := parser.Parse(r.Data, 0); err == nil && e.Currency != "" {
+			found[e.Currency] = true
+		}
+	}
+	return found
 }
 
 // checkQuantity removes the quantity from a mapping if it points at the price field. Line items often use "amount" for

@@ -77,6 +77,8 @@ type Connection struct {
 	Sources []ConnectedSource `json:"sources" doc:"one per sample, in the same order"`
 	Rules   Coverage          `json:"rules"`
 	Metrics Coverage          `json:"metrics"`
+	Figures SampleFigures     `json:"figures" doc:"what the samples add up to"`
+	Doubts  []string          `json:"doubts" doc:"what to check before trusting the figures"`
 	Config  string            `json:"config" doc:"the sources setting as YAML; empty if no sample looks like shop events"`
 }
 

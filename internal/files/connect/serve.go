@@ -134,6 +134,7 @@ func (s *Server) tryProposal(p *Proposal) (*Connection, error) {
 		}
 		out.Sources = append(out.Sources, describe(look, &trial))
 	}
+	out.Figures, out.Doubts = supply.Figures(), supply.Doubts(p)
 	if out.Rules, out.Metrics, err = s.coverage(supply); err != nil || p.IsEmpty() {
 		return out, err
 	}

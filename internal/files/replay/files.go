@@ -13,6 +13,7 @@ import (
 	"sync/atomic"
 
 	"weir/internal/files/connect"
+	"weir/internal/shops/ingest"
 	"weir/topology/event"
 	"weir/topology/event/jsonfile"
 	"weir/topology/sim"
@@ -40,6 +41,7 @@ type eventFile struct {
 	name    string
 	file    io.Closer // nil for standard input
 	records recordReader
+	sources *ingest.Sources   // nil for tables
 	more    []jsonfile.Record // remaining events of the last webhook
 	head    fileEvent
 	found   bool // whether the file had any record, valid or not
@@ -85,7 +87,7 @@ func Open(ctx context.Context, s *Parser, stdin io.Reader, names []string) (*Fil
 		}
 	}
 	for i, name := range names {
-		f := &eventFile{name: name}
+		f := &eventFile{name: name, sources: s.ForFile(name)}
 		src := stdin
 		if name == "-" && slices.Contains(names[:i], name) {
 			e.Close()
@@ -165,7 +167,7 @@ func (e *Files) nextRecord(f *eventFile) (jsonfile.Record, error) {
 		if err != nil || f.isTables() || !e.Expands(record.Data) {
 			return record, err
 		}
-		f.more = e.Expand(record)
+		f.more = f.sources.Expand(record)
 	}
 	next := f.more[0]
 	f.more = f.more[1:]

@@ -48,7 +48,7 @@ const maxShown = 10
 // parse parses a record into s.event and returns its topic. ok is false if the record was ignored or refused.
 func (s *Parser) parse(f *eventFile, record jsonfile.Record) (topic string, ok bool) {
 	var by *configs.Input
-	file, sources, cause := f.name, &s.Sources, record.Err
+	file, sources, cause := f.name, f.sources, record.Err
 	if f.isTables() {
 		sources, s.outcome = &s.own, nil
 	} else if !record.More {

@@ -40,13 +40,22 @@ const (
 
 // Doctor checks this machine, the cluster, and the installation on it.
 func Doctor(ctx context.Context, e *env.Env) ([]doctor.Check, error) {
-	local := []doctor.Check{doctor.DataFolder(e.GroupsDir())}
+	local := append([]doctor.Check{doctor.DataFolder(e.GroupsDir())}, mappingChecks(&e.Config)...)
 	checks, err := examine(ctx, e,
 		func(ctx context.Context, c *doctor.Config, info client.ClusterInfo, cl *kgo.Client) []doctor.Check {
 			c.Embedded = doctor.UsesEmbedded(ctx, c.Kafka, cl)
 			return append(c.Cluster(info, nil), c.Installation(ctx, cl)...)
 		})
 	return append(local, checks...), err
+}
+
+// mappingChecks returns a warning for each mapping that works, but probably not as it was meant.
+func mappingChecks(cfg *configs.Config) (checks []doctor.Check) {
+	for _, warning := range cfg.Warnings() {
+		finding, remedy, _ := strings.Cut(warning, "; ")
+		checks = append(checks, doctor.Check{Name: "mappings", Level: doctor.Warning, Finding: finding, Remedy: remedy})
+	}
+	return checks
 }
 
 // Upgrade checks whether this version can use the data that the running version has stored.

@@ -37,11 +37,11 @@ func Open(cfg *configs.Config, adm *kadm.Client, log *slog.Logger) (*deadletter.
 // open is Open that can also resend to the receivers in the stored settings, which may be nil.
 func open(cfg *configs.Config, inputs []configs.Input, adm *kadm.Client, log *slog.Logger,
 	stored *settings.Service) *deadletter.Reader {
-	sources, parsers := map[string]deadletter.Check{}, map[string]*event.Parser{}
+	sources, byTopic := map[string]deadletter.Check{}, map[string]*configs.Input{}
 	for _, in := range inputs {
-		parsers[in.Topic] = in.Parser
+		byTopic[in.Topic] = &in
 		in.Rekeyed = in.Rekeyed || cfg.AnyKeys && in.Intake != configs.IntakeNever // by group orders itself
-		sources[in.Topic] = wouldBeTaken(&in)
+		sources[in.Topic] = wouldBeTaken(&in, nil)
 	}
 	for _, g := range topology.Groups() {
 		for _, stream := range g.Inputs {
@@ -49,7 +49,13 @@ func open(cfg *configs.Config, inputs []configs.Input, adm *kadm.Client, log *sl
 		}
 	}
 	c := deadletter.Config{Kafka: cfg.Kafka, Admin: adm, Topic: cfg.Names().In(topology.DeadLetters), Sources: sources,
-		Logger: log, Redact: func(topic string, value []byte) []byte { return parsers[topic].Redact(value) }}
+		Logger: log, Redact: func(topic string, value []byte) []byte { return byTopic[topic].Parser.Redact(value) }}
+	c.CheckWith = func(topic string, headers map[string][]byte) deadletter.Check {
+		if byTopic[topic] == nil {
+			return sources[topic]
+		}
+		return wouldBeTaken(byTopic[topic], headers)
+	}
 	if len(cfg.Webhooks) > 0 || stored != nil {
 		sender := webhook.NewSender(settings.Configured(cfg, stored), cfg.Serve.PublicURL)
 		if c.Deliver = sender.Send; stored != nil {
@@ -63,7 +69,7 @@ func open(cfg *configs.Config, inputs []configs.Input, adm *kadm.Client, log *sl
 }
 
 // wouldBeTaken is what groups intake and orders ask of a record before they look at its order.
-func wouldBeTaken(in *configs.Input) deadletter.Check {
+func wouldBeTaken(in *configs.Input, headers map[string][]byte) deadletter.Check {
 	p, anyKey := in.Parser, in.Rekeyed
 	if in.ByReference {
 		p = p.ByReference()
@@ -73,7 +79,8 @@ func wouldBeTaken(in *configs.Input) deadletter.Check {
 			key, value = frame.Remove(key, nil), frame.Remove(value, nil)
 		}
 		e, now := new(event.Event), event.UnixMilli(time.Now().UnixMilli())
-		parts, err := p.Parts(nil, value, event.Origin{Topic: in.Topic, Key: string(key)})
+		parts, err := p.Parts(nil, value, event.Origin{Topic: in.Topic, Key: string(key), Timestamp: now,
+			Headers: func() map[string][]byte { return headers }})
 		if err != nil {
 			return err
 		}

@@ -14,6 +14,7 @@ import (
 
 	"weir/configs"
 	"weir/topology/event"
+	"weir/topology/event/envelope"
 	"weir/topology/event/jsonfile"
 	"weir/topology/event/provider"
 	"weir/topology/schema/frame"
@@ -56,14 +57,22 @@ func (s *Sources) Expand(record jsonfile.Record) []jsonfile.Record {
 	return s.expandWebhook(record)
 }
 
+// errUndated keeps an import from dating all of a file's history today.
+var errUndated = &event.Malformed{Reason: event.ReasonMissingField, Field: "time",
+	Detail: "the mapping reads $timestamp, which the file doesn't have; export the topic with kcat -J"}
+
 // Events implements imports.Parser.
 func (s *Sources) Events(record jsonfile.Record) iter.Seq2[*event.Event, error] {
 	return func(yield func(*event.Event, error) bool) {
 		var e event.Event
+		began := sentNow()
 		for _, part := range s.Expand(record) {
 			err := part.Err
 			if err == nil {
-				_, _, err = s.Place(&e, part.Data, event.UnixMilli(time.Now().UnixMilli()))
+				_, _, err = s.Place(&e, part.Data, sentNow())
+			}
+			if err == nil && e.At >= began && bytes.Contains(part.Data, []byte(`"$timestamp":`)) {
+				err = errUndated
 			}
 			if !yield(&e, err) {
 				return
@@ -106,6 +115,9 @@ func partsOf(in *configs.Input, record jsonfile.Record, at event.Origin) (record
 	if at.Topic == "" {
 		at.Topic = in.Topic
 	}
+	if at.Timestamp == 0 {
+		at.Timestamp = sentNow()
+	}
 	parts, err := in.Parser.Parts(nil, record.Data, at)
 	if err != nil {
 		return nil // Place reports the error later
@@ -115,6 +127,9 @@ func partsOf(in *configs.Input, record jsonfile.Record, at event.Origin) (record
 	}
 	return records
 }
+
+// sentNow returns the timestamp of a record that isn't in Kafka yet: the one that it would get if it were sent.
+func sentNow() event.UnixMilli { return event.UnixMilli(time.Now().UnixMilli()) }
 
 func (s *Sources) expandWebhook(record jsonfile.Record) []jsonfile.Record {
 	var failure error
@@ -146,23 +161,34 @@ const kcatPrefix = `{"topic":`
 // unchanged, with an empty origin.
 func Consumed(record []byte) (value []byte, at event.Origin) {
 	var r struct {
-		Topic   string           `json:"topic"`
-		Offset  *int64           `json:"offset"`
-		Headers []jsontext.Value `json:"headers"`
-		Key     jsontext.Value   `json:"key"`
-		Payload jsontext.Value   `json:"payload"`
+		Topic   string         `json:"topic"`
+		Offset  *int64         `json:"offset"`
+		Time    int64          `json:"ts"`
+		Headers jsontext.Value `json:"headers"`
+		Key     jsontext.Value `json:"key"`
+		Payload jsontext.Value `json:"payload"`
 	}
 	if !bytes.HasPrefix(record, []byte(kcatPrefix)) ||
 		json.Unmarshal(record, &r, jsontext.AllowInvalidUTF8(true)) != nil || r.Offset == nil || r.Payload == nil {
 		return record, at
 	}
-	at = event.Origin{Topic: r.Topic, Key: string(unquoted(r.Key))}
-	headers := map[string][]byte{}
-	for i := 0; i+1 < len(r.Headers); i += 2 {
-		headers[string(unquoted(r.Headers[i]))] = unquoted(r.Headers[i+1])
-	}
+	at = event.Origin{Topic: r.Topic, Key: string(unquoted(r.Key)), Timestamp: event.UnixMilli(max(r.Time, 0))}
+	headers := headersIn(r.Headers)
 	at.Headers = func() map[string][]byte { return headers }
 	return unquoted(r.Payload), at
+}
+
+// headersIn reads a record's headers: an array of names and values as kcat prints it, or an object.
+func headersIn(value jsontext.Value) map[string][]byte {
+	headers := map[string][]byte{}
+	var pairs []jsontext.Value
+	if json.Unmarshal(value, &pairs, jsontext.AllowInvalidUTF8(true)) != nil {
+		envelope.EachMember(value, func(name, value []byte) { headers[string(unescaped(name))] = unquoted(value) })
+	}
+	for i := 0; i+1 < len(pairs); i += 2 {
+		headers[string(unquoted(pairs[i]))] = unquoted(pairs[i+1])
+	}
+	return headers
 }
 
 // unquoted returns the contents of a JSON string, nil for null, and any other value unchanged. It preserves invalid

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -11,6 +12,7 @@ import (
 	"weir/topology/event"
 	"weir/topology/event/jsonfile"
 	"weir/topology/event/provider"
+	"weir/views/imports"
 )
 
 // Sources routes records to the source topics whose mappings can parse them.
@@ -25,6 +27,8 @@ type Sources struct {
 	settings  provider.Settings // without Payments and Shops
 	connected func() []string   // the providers; nil means none
 	providers *configs.Providers
+
+	isOfFirst bool // the records come from a file that is named after the first source; see ForFile
 }
 
 // NewSources returns the configured sources. The inputs must come from cfg.Inputs.
@@ -129,6 +133,9 @@ func (s *Sources) Place(e *event.Event, record []byte, now event.UnixMilli) (
 		if err == nil {
 			return s.place(e, record, now, in)
 		}
+		if i == 0 && s.isOfFirst && errors.Is(err, event.ErrIgnored) {
+			return "", in, err
+		}
 		if n := errorRank(err); n > best {
 			best, by, cause = n, in, err
 		}
@@ -154,7 +161,7 @@ func (s *Sources) parse(e *event.Event, in *configs.Input, record []byte, now ev
 	if in.Parser.IsWhole() {
 		return s.parsePart(e, in, record, now)
 	}
-	parts, err := in.Parser.Parts(nil, record, event.Origin{Topic: in.Topic})
+	parts, err := in.Parser.Parts(nil, record, event.Origin{Topic: in.Topic, Timestamp: sentNow()})
 	if err != nil {
 		return err
 	}
@@ -234,6 +241,21 @@ func (s *Sources) Only(topic string) (Sources, error) {
 	}
 	return Sources{Inputs: s.Inputs[i : i+1]}, nil
 }
+
+// ForFile returns the sources for a file's records. If the file is named after a topic with a mapping, that mapping is
+// tried first, because one with a constant type also accepts the records of other topics.
+func (s *Sources) ForFile(name string) *Sources {
+	i := s.index(strings.TrimSuffix(filepath.Base(name), filepath.Ext(name)))
+	if i < 0 || s.Inputs[i].Shape == configs.Canonical {
+		return s
+	}
+	sorted := *s
+	sorted.Inputs, sorted.isOfFirst = slices.Concat(s.Inputs[i:i+1], s.Inputs[:i], s.Inputs[i+1:]), true
+	return &sorted
+}
+
+// ParserFor is ForFile for package imports.
+func (s *Sources) ParserFor(file string) imports.Parser { return s.ForFile(file) }
 
 func (s *Sources) index(topic string) int {
 	return slices.IndexFunc(s.Inputs, func(in configs.Input) bool { return in.Topic == topic })

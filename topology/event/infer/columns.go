@@ -2,11 +2,14 @@ package infer
 
 import (
 	"bytes"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/go-json-experiment/json/jsontext"
 
 	"weir/topology/event/envelope"
+	"weir/topology/internal/payload"
 	"weir/topology/spelling"
 )
 
@@ -14,13 +17,18 @@ import (
 // paths.
 const (
 	maxColumns = 400
+	maxSteps   = 16  // segments of a path
 	maxValues  = 100 // distinct values per column
 )
 
 // column is a path in the sample records that holds scalar values.
 type column struct {
-	list         string         // path of the enclosing array of objects, or ""
-	path         string         // in mapping syntax; inside an array, relative to the element
+	list         string   // path of the enclosing array of objects, or ""
+	path         string   // in mapping syntax; inside an array, relative to the element
+	steps        []string // the path's segments, as spelled in the record
+	role         string   // its role in the event's envelope, or ""
+	aliases      []alias
+	byRecord     map[int]string // the text of each record's value; only outside arrays
 	last         string         // last path segment, as spelled in the record
 	names        []string       // folded suffixes of the path: customerid and id for customer.id
 	translations []*column      // the same path in English; only for scoring names
@@ -34,22 +42,32 @@ type table struct {
 	columns []*column
 	byPath  map[string]*column
 	records int
+	samples [][]byte // by index of the record
 }
 
 func newTable(samples [][]byte) *table {
 	t := &table{byPath: map[string]*column{}}
-	for _, record := range samples {
+	for _, sample := range samples {
+		record := sample
 		if envelope.Begins(record) {
 			if inside, ok := envelope.UnwrapLocal(nil, record); ok {
 				record = inside
 			}
 		}
-		d := jsontext.NewDecoder(bytes.NewReader(record), jsontext.AllowDuplicateNames(true))
+		d := decoderOf(payload.DecodeData(payload.Unquote(record)))
 		if d.PeekKind() == '{' && t.object(d, "", nil) == nil {
 			t.records++
+			t.samples = append(t.samples, sample)
 		}
 	}
+	t.markEnvelope()
+	t.markCards()
+	t.qualifyType()
 	return t
+}
+
+func decoderOf(text []byte) *jsontext.Decoder {
+	return jsontext.NewDecoder(bytes.NewReader(text), jsontext.AllowDuplicateNames(true))
 }
 
 func (t *table) object(d *jsontext.Decoder, list string, steps []string) error {
@@ -72,31 +90,43 @@ func (t *table) object(d *jsontext.Decoder, list string, steps []string) error {
 func (t *table) value(d *jsontext.Decoder, list string, steps []string) error {
 	switch d.PeekKind() {
 	case '{':
-		return t.object(d, list, steps)
+		return t.objectOrMoney(d, list, steps)
 	case '[':
 		return t.array(d, list, steps)
 	}
 	value, err := d.ReadValue()
-	if inside := embedded(value); inside != nil {
-		return t.value(jsontext.NewDecoder(bytes.NewReader(inside), jsontext.AllowDuplicateNames(true)), list, steps)
+	if err != nil {
+		return err
 	}
-	if err == nil {
-		t.add(list, steps, string(value))
+	if inside := payload.Embedded(value); value[0] == '"' && inside[0] != '"' { // as databases export JSON columns
+		return t.value(decoderOf(inside), list, steps)
 	}
-	return err
+	t.add(list, steps, string(value))
+	return nil
 }
 
-// embedded returns the JSON object or array inside a string, which is how databases export JSON columns. It returns nil
-// for other values.
-func embedded(value jsontext.Value) jsontext.Value {
-	if len(value) < 4 || value[0] != '"' || value[1] != '[' && value[1] != '{' {
-		return nil
+// objectOrMoney collects the columns of an object. Money in units and nanos has the column "amount" instead of those
+// two, as it does for a mapping.
+func (t *table) objectOrMoney(d *jsontext.Decoder, list string, steps []string) error {
+	if len(steps) > maxSteps {
+		return d.SkipValue()
 	}
-	inside := jsontext.Value(textOf(string(value)))
-	if !inside.IsValid(jsontext.AllowDuplicateNames(true)) {
-		return nil
+	object, err := d.ReadValue()
+	if err != nil {
+		return err
 	}
-	return inside
+	amount := payload.Amount(object)
+	if amount == nil {
+		return t.object(decoderOf(object), list, steps)
+	}
+
+	envelope.EachMember(object, func(name, value []byte) {
+		if strings.HasPrefix(spelling.Fold(string(name)), "currency") {
+			t.add(list, append(slices.Clip(steps), string(name)), string(value))
+		}
+	})
+	t.add(list, append(slices.Clip(steps), payload.AmountName), string(amount))
+	return nil
 }
 
 // array collects columns from an array of objects. It descends at most two arrays deep, enough for an order's items or
@@ -137,11 +167,9 @@ func (t *table) add(list string, steps []string, value string) {
 		if len(t.columns) == maxColumns {
 			return
 		}
-		c = &column{list: list, path: path, last: steps[len(steps)-1], values: map[string]int{}}
-		for i := range steps {
-			c.names = append(c.names, spelling.Fold(strings.Join(steps[i:], "")))
-		}
-		c.translations = translations(path, steps)
+		c = &column{list: list, path: path, steps: steps, last: steps[len(steps)-1], names: suffixesOf(steps),
+			values: map[string]int{}, byRecord: map[int]string{}}
+		c.translations, c.aliases = translations(path, steps), valueObjectAlias(path, steps)
 		t.byPath[list+"\x00"+path] = c
 		t.columns = append(t.columns, c)
 	}
@@ -151,10 +179,42 @@ func (t *table) add(list string, steps []string, value string) {
 	if n := len(c.in); n == 0 || c.in[n-1] != t.records {
 		c.in = append(c.in, t.records)
 	}
+	if list == "" {
+		c.byRecord[t.records] = textOf(value)
+	}
 	c.hasNegative = c.hasNegative || isBelowZero(textOf(value))
 	if _, known := c.values[value]; known || len(c.values) < maxValues {
 		c.values[value]++
 	}
+}
+
+// suffixesOf returns the folded suffixes of a path, longest first.
+func suffixesOf(steps []string) (names []string) {
+	for i := range steps {
+		names = append(names, spelling.Fold(strings.Join(steps[i:], "")))
+	}
+	return names
+}
+
+// has reports whether a record has a value in the column.
+func (c *column) has(record int) bool {
+	_, found := slices.BinarySearch(c.in, record)
+	return found
+}
+
+// sortedValues returns the column's distinct values as JSON.
+func (c *column) sortedValues() []string { return slices.Sorted(maps.Keys(c.values)) }
+
+// agreesWith reports whether two columns share some records, and have the same value in each of them.
+func (c *column) agreesWith(other *column) (shared bool) {
+	for record, text := range c.byRecord {
+		if theirs, ok := other.byRecord[record]; ok && theirs != text {
+			return false
+		} else if ok {
+			shared = true
+		}
+	}
+	return shared
 }
 
 // example returns the column's most frequent value.

@@ -12,6 +12,10 @@
 //	translated.go applies that vocabulary to records
 //	headers.go    the same names and statuses, for the columns of tables
 //	payer.go      the columns of tables that identify a card, a device or a network
+//	context.go    what the object around a field says about its meaning
+//	envelopes.go  CloudEvents, outbox tables, keys and headers
+//	outcomes.go   types that come from the topic's name, or from a status beside a vague type
+//	totals.go     chooses among amounts, and computes a missing total
 //	types.go      common names of event types
 //	states.go     status columns such as paymentOrderStatus
 //	notation.go   detects amount and time formats

@@ -22,6 +22,8 @@ type Shape struct {
 	Unknown []string // unrecognized event types, which the mapping ignores
 	Assumed []string // assumptions made where the samples are ambiguous
 	Columns []Column // the paths found in the samples
+
+	Questions []string // guesses that decide the figures, which the user has to confirm
 }
 
 // Column is a path in the sample records that holds scalar values.
@@ -82,20 +84,37 @@ var ErrForeign = errors.New("no recognizable order id and timestamp in the recor
 // From proposes a mapping for the samples. Their topic or file name helps to identify the stream. The given currency
 // applies to amounts that have none. Even if the error is ErrForeign, the returned Shape holds whatever was found.
 func From(samples [][]byte, name, currency string) (*Shape, error) {
-	if preset := readBy(samples); preset != "" {
-		shape := &Shape{Stream: cmp.Or(streamIn(samples), "orders"), Preset: preset, Mapping: inCurrency(preset, currency)}
-		if hasNegativePayments(samples, preset) {
-			shape.Mapping.NegativeAmounts = "refunds"
-			shape.Assumed = []string{negativeAreRefunds}
-		}
-		return shape, nil
+	preset := readBy(samples)
+	if preset == "canonical" {
+		return ofPreset(preset, samples, currency), nil
 	}
-	return FromRecords(samples, name, currency)
+	shape, err := infer(samples, name, currency, true)
+	if preset != "" && (err != nil || !missesMoney(preset, shape)) {
+		return ofPreset(preset, samples, currency), nil
+	}
+	return shape, err
+}
+
+func ofPreset(preset string, samples [][]byte, currency string) *Shape {
+	shape := &Shape{Stream: cmp.Or(streamIn(samples), "orders"), Preset: preset, Mapping: inCurrency(preset, currency)}
+	if hasNegativePayments(samples, preset) {
+		shape.Mapping.NegativeAmounts = "refunds"
+		shape.Assumed = []string{negativeAreRefunds}
+	}
+	return shape
 }
 
 // FromRecords is like From, but always proposes a mapping instead of a preset, so it reports all of its assumptions.
+// It is for a complete file, so it keeps to one event per record, with the ids that earlier imports gave them.
 func FromRecords(samples [][]byte, name, currency string) (*Shape, error) {
-	g := &guess{table: newTable(samples), chosen: map[string]*column{}, currency: currency}
+	return infer(samples, name, currency, false)
+}
+
+func infer(samples [][]byte, name, currency string, isTopic bool) (*Shape, error) {
+	g := &guess{table: newTable(samples), chosen: map[string]*column{}, currency: currency, name: name, isTopic: isTopic}
+	if g.isOutbox() {
+		g.table, g.ofOutbox = newTable(g.insertedRows()), true
+	}
 	for _, c := range g.columns {
 		g.shape.Columns = append(g.shape.Columns, Column{c.list, c.path, c.example()})
 	}
@@ -105,6 +124,10 @@ func FromRecords(samples [][]byte, name, currency string) (*Shape, error) {
 	}
 	g.isTranslated = g.lacksCommonNames()
 	g.stream = g.detectStream(name)
+	g.topicType = typeOfTopic(name)
+	if g.topicType != 0 {
+		g.stream = streamOf(g.topicType.Stream())
+	}
 	g.shape.Stream = streamNames[g.stream]
 	switch {
 	case g.stream == "product":
@@ -116,6 +139,12 @@ func FromRecords(samples [][]byte, name, currency string) (*Shape, error) {
 	}
 	isNamed := g.isShop
 	g.types()
+	if g.isTopic && g.chosen["type"] != nil {
+		g.findOutcomes()
+		g.approvalsArePayments()
+		g.createdRefundsAreRefunds()
+		g.dropUselessType()
+	}
 	if !isNamed && slices.Contains(g.shape.Streams(), "orders") {
 		g.shape.Stream = "orders"
 	}
@@ -133,6 +162,13 @@ func FromRecords(samples [][]byte, name, currency string) (*Shape, error) {
 	g.id()
 	g.nested()
 	g.unseenTypes()
+	g.mapOutcomes()
+	g.askAboutRefunds()
+	g.explainTime()
+	g.shape.Mapping.Unwrap = g.isTopic && slices.ContainsFunc(g.columns, (*column).looksEnveloped)
+	if g.ofOutbox {
+		g.readOnlyInserts()
+	}
 	_, err := event.Compile(g.shape.Mapping)
 	return &g.shape, err
 }
@@ -152,6 +188,12 @@ type guess struct {
 	fields   map[string]bool    // fields that the detected event types can have
 	currency string
 
+	name      string     // of the topic or file
+	topicType event.Type // the type that this name gives to all records, or 0
+	outcomes  []outcome
+
+	isTopic      bool // more records will follow, which the samples may not show
+	ofOutbox     bool // the records are changes to an outbox table
 	isTranslated bool // the names of the topic, arrays and later times are translated too
 }
 
@@ -203,6 +245,9 @@ func (g *guess) bestBy(score func(*column, string) float64, field, list string) 
 			if field == "time" && g.needsOrderTime() && c.isLaterTime() {
 				continue
 			}
+			if g.isForeign(c, field) || !g.carries(c, field) || field == "items.price" && isLineTotal(wordsOf(c.last)) {
+				continue
+			}
 			if s := score(c, field) * g.fits(field, c); s > max(sure, minScore) {
 				best, sure = c, s
 			}
@@ -240,6 +285,51 @@ func (g *guess) take(field string, c *column, sure float64) {
 	g.shape.Matches = append(g.shape.Matches, Match{field, source, sure})
 }
 
+// setSource replaces the source of a field.
+func (g *guess) setSource(field, source string) {
+	g.shape.Mapping.Fields[field] = source
+	if i := slices.IndexFunc(g.shape.Matches, func(m Match) bool { return m.Field == field }); i >= 0 {
+		g.shape.Matches[i].Source = source
+	} else {
+		g.shape.Matches = append(g.shape.Matches, Match{field, source, clearName})
+	}
+}
+
+// hasSource reports whether a record has a value in any of the columns that a field is mapped to.
+func (g *guess) hasSource(field string, record int) bool {
+	return slices.ContainsFunc(strings.Split(g.shape.Mapping.Fields[field], " | "), func(path string) bool {
+		return g.at(path) != nil && g.at(path).has(record)
+	})
+}
+
+// typeAt returns the type that the mapping gives to a record, or 0.
+func (g *guess) typeAt(record int) event.Type {
+	name := g.shape.Mapping.Constants["type"]
+	if c := g.chosen["type"]; c != nil {
+		name = c.byRecord[record]
+		for _, o := range g.outcomes {
+			if o.name == name && o.replaces && slices.Contains(o.values, o.status.byRecord[record]) {
+				return o.is
+			}
+		}
+		if g.shape.Mapping.Types != nil {
+			name = g.shape.Mapping.Types[name]
+		}
+	}
+	t, _ := event.ParseType(name)
+	return t
+}
+
+// recordsOf returns the indexes of the records whose type passes a test.
+func (g *guess) recordsOf(test func(event.Type) bool) (records []int) {
+	for record := range g.records {
+		if t := g.typeAt(record); t != 0 && test(t) {
+			records = append(records, record)
+		}
+	}
+	return records
+}
+
 // clearName is the minimum name score for an alternative source. It is high so that a customer's email isn't mistaken
 // for the customer id.
 const clearName = 0.8
@@ -255,7 +345,8 @@ func (g *guess) withAlternatives(field string, c *column) string {
 			sure = minScore
 		}
 		for _, other := range g.columns {
-			isElsewhere := other.list == "" && len(other.in) > 0 && other.path[0] != '$' && !slices.ContainsFunc(other.in,
+			isElsewhere := other.list == "" && len(other.in) > 0 && other.path[0] != '$' &&
+				!g.isForeign(other, field) && !slices.ContainsFunc(other.in,
 				func(record int) bool { _, found := slices.BinarySearch(in, record); return found })
 			if s := other.nameScore(field); isElsewhere && s > sure && g.fits(field, other) > minScore {
 				best, sure = other, s
@@ -277,30 +368,30 @@ func (g *guess) assume(what string) {
 	}
 }
 
+func (g *guess) ask(question string) {
+	if !slices.Contains(g.shape.Questions, question) {
+		g.shape.Questions = append(g.shape.Questions, question)
+	}
+}
+
 // types finds the column with the event type and maps its values. If there is none, all records get the same type.
 func (g *guess) types() {
-	var best *column
-	var sure float64
-	for _, c := range g.columns {
-		if c.list != "" || len(c.values) == 0 {
-			continue
-		}
-		// Translated values don't count: if the one for a new order were unknown, no order would be counted.
-		if s := c.nameScore("type") * g.knownTypes(c, typeOf); s > sure {
-			best, sure = c, s
-		}
-	}
-	if best == nil || sure < minScore {
-		best, sure = cmp.Or(g.eventNames(), g.stateAsType()), byValues
-	}
+	best, sure := g.typeColumn()
 	if best == nil {
-		t := map[string]event.Type{"order": event.OrderCreated, "payment": event.PaymentCaptured,
-			"shipment": event.ShipmentDispatched, "account": event.AccountCreated, "inventory": event.InventoryChanged}[g.stream]
-		g.shape.Mapping.Constants["type"] = t.String()
-		g.assume("every record is read as " + t.String() + " because " + g.missingTypeReason())
+		g.constantType()
 		return
 	}
+	if kind := g.transactionKind(); kind != nil && g.isState(best) {
+		best.prefixWith(kind)
+	}
 	g.take("type", best, sure)
+	if isSuccessFlag(best) { // the samples may have only one of the two
+		for _, flag := range []string{"true", "false"} {
+			if t := g.typeOfValue(best, flag, g.stream); t != 0 {
+				g.shape.Mapping.Types[flag] = t.String()
+			}
+		}
+	}
 	if best.path == operation { // the samples may not include every operation
 		for _, op := range []string{"r", "c", "u"} {
 			if t := typeOf(op, g.stream); t != 0 {
@@ -311,7 +402,7 @@ func (g *guess) types() {
 	canonical := true
 	for value := range best.values {
 		text := textOf(value)
-		t := typeOfStatus(text, g.stream)
+		t := g.typeOfValue(best, text, g.stream)
 		if g.isCancelledPayment(best, text) {
 			t = 0
 		}
@@ -329,6 +420,89 @@ func (g *guess) types() {
 	}
 	slices.Sort(g.shape.Unknown)
 	g.shape.Mapping.Types["*"] = "ignore"
+}
+
+// typeColumn returns the column with the event type, and its score. It returns nil if all records have the same type.
+func (g *guess) typeColumn() (best *column, sure float64) {
+	for _, c := range g.columns {
+		if c.list != "" || len(c.values) == 0 || c.path == operation && g.ofOutbox {
+			continue
+		}
+		if c.role == roleType && slices.ContainsFunc(c.sortedValues(), namesShopEvent) {
+			return c, 1 // however many of a service's other events weir doesn't know
+		}
+		// Translated values don't count: if the one for a new order were unknown, no order would be counted.
+		if s := c.nameScore("type") * g.knownTypes(c, typeOf); s > sure {
+			best, sure = c, s
+		}
+	}
+	if named := g.namedTypes(); named != nil && (sure < minScore || g.isState(best)) {
+		return named, max(named.nameScore("type"), byValues)
+	}
+	if best == nil || sure < minScore {
+		best, sure = cmp.Or(g.eventNames(), g.stateAsType(), g.paymentOutcome()), byValues
+	}
+	if best != nil && g.isState(best) && (g.isDecidedByTopic() || g.isTopic && g.topicType == event.OrderCreated) {
+		return nil, 0
+	}
+	return best, sure
+}
+
+// namesShopEvent reports whether a value is a name such as OrderStatusChanged, even if weir has no such type.
+func namesShopEvent(value string) bool {
+	stream := streamOfName(value)
+	return len(wordsOf(value)) > 1 && (stream == "order" || stream == "payment" || stream == "shipment")
+}
+
+// namedTypes returns a column that is called like a type, and has names of a shop's events. It returns nil if there is
+// none.
+func (g *guess) namedTypes() *column {
+	for _, c := range g.columns {
+		isType := c.list == "" && len(c.steps) <= 2 && g.inMost(c) && !g.isState(c) && c.nameScore("type") > clearName
+		if g.isTopic && isType && slices.ContainsFunc(c.sortedValues(), namesShopEvent) {
+			return c
+		}
+	}
+	return nil
+}
+
+// paymentOutcome returns the column that says whether each payment went through, if the usual words don't. It returns
+// nil if there is none.
+func (g *guess) paymentOutcome() *column {
+	for _, c := range g.columns {
+		isKnown := func(value string) bool {
+			return g.typeOfValue(c, textOf(value), g.stream) != 0 || hasAny(wordsOf(value), approvedWords)
+		}
+		if g.isTopic && g.stream == "payment" && g.inMost(c) &&
+			(isSuccessFlag(c) || g.isState(c) && slices.ContainsFunc(c.sortedValues(), isKnown)) {
+			return c
+		}
+	}
+	return nil
+}
+
+// constantType gives all records the type that the topic's name says, or else the usual one of their stream.
+func (g *guess) constantType() {
+	if g.stream == "payment" && g.topicType != event.PaymentRefunded && isOfRefunds(g.name) {
+		g.shape.Mapping.Constants["type"] = event.PaymentRefunded.String()
+		g.ask("every record counts as money that went back. If some are only requests, or have failed, leave the " +
+			"topic out or map the field that says so (type)")
+		return
+	}
+	if g.topicType != 0 && !(g.stream == "payment" && hasAny(wordsOf(g.name), approvedWords)) {
+		g.shape.Mapping.Constants["type"] = g.topicType.String()
+		g.assume("every record is read as " + g.topicType.String() + " because of the name " + g.name + " (constants)")
+		return
+	}
+	t := map[string]event.Type{"order": event.OrderCreated, "payment": event.PaymentCaptured,
+		"shipment": event.ShipmentDispatched, "account": event.AccountCreated,
+		"inventory": event.InventoryChanged}[g.stream]
+	g.shape.Mapping.Constants["type"] = t.String()
+	g.assume("every record is read as " + t.String() + " because " + g.missingTypeReason())
+	if t == event.PaymentCaptured {
+		g.ask("every record counts as money that has arrived. If some are only reservations, or are failures or " +
+			"refunds, map the field that says so (type)")
+	}
 }
 
 // eventNames returns a column that holds event names such as order_placed, even if the column's name doesn't suggest an
@@ -371,6 +545,9 @@ func (g *guess) typeNames() []string {
 			types = append(types, textOf(value))
 		}
 	}
+	for _, o := range g.outcomes {
+		types = append(types, o.is.String())
+	}
 	return append(types, g.shape.Mapping.Constants["type"])
 }
 
@@ -384,11 +561,13 @@ func (g *guess) required() {
 		g.take("time", c, sure)
 		g.detectTimeFormat("time")
 	}
+	g.completeTime()
 	if g.stream == "account" || g.stream == "inventory" {
 		return
 	}
 	if c, sure = g.orderID(); c != nil {
 		g.take("order_id", c, sure)
+		g.completeOrderID()
 	}
 }
 
@@ -418,7 +597,20 @@ func (g *guess) orderID() (*column, float64) {
 	if c != nil && g.chosen["type"] != nil && slices.ContainsFunc(c.names, isOfOrder) {
 		return c, sure // a plain id column would be the event id
 	}
-	if id, _ := g.find("id", ""); g.stream == "order" && id != nil && sure < 1-byRank*10 {
+	if c != nil && g.isTopic && c.names[len(c.names)-1] == "orderid" {
+		return c, sure // however deep it is
+	}
+
+	id := g.entityID()
+	hasOrders := g.stream == "order" || slices.Contains(g.typeNames(), event.OrderCreated.String())
+	switch {
+	case id == nil || sure >= 1-byRank*10:
+	case id.role == roleSubject && c == nil && g.isShop && !hasOrders:
+		return id, byValues // it may as well be the payment's
+	case !hasOrders || id.path == "$key" && (c != nil && c != id || !g.isShop):
+	case g.isTopic && id.names[len(id.names)-1] == roleID && g.chosen["type"] != nil: // the event's id
+		return cmp.Or(c, id), max(sure, byValues)
+	default:
 		return id, 0.8
 	}
 	return c, sure
@@ -435,6 +627,12 @@ func (g *guess) money() {
 		if _, known := event.Exponent(c.example()); known {
 			currency = c.example()
 		}
+	} else if c, path := g.currencyOfLines(); c != nil && isCurrency(c) {
+		g.setSource("currency", path)
+		currency = c.example()
+		if len(c.values) == 1 { // for events without lines
+			g.shape.Mapping.Defaults["currency"] = currency
+		}
 	} else {
 		g.currency = cmp.Or(g.currency, "USD")
 		g.shape.Mapping.Defaults["currency"] = g.currency
@@ -443,35 +641,51 @@ func (g *guess) money() {
 	for _, field := range []string{"total", "amount"} {
 		c, sure := g.find(field, "")
 		price := slices.IndexFunc(g.columns, g.isUnitPrice)
+		var computed *column
+		if c == nil && field == "total" && g.fields[field] && g.isTopic {
+			computed = g.computeTotal()
+		}
 		switch {
+		case computed != nil:
+			c = computed
 		case !g.fields[field] || c == nil && (price < 0 || field == "amount" && g.stream == "order"):
 			continue
 		case c == nil:
 			c = g.columns[price] // not mapped, but still useful for detecting the amount format
-			g.assume("no " + field + " is mapped: " + c.path + " looks like a unit price, and a mapping " +
-				"can't multiply it by the quantity. If it is the full price, map it yourself (" + field + ")")
+			g.assume("no " + field + " is mapped: " + c.path + " looks like a unit price, and " +
+				"the records have a quantity too. If it is the full price, map it yourself (" + field + ")")
 		default:
+			if field == "total" && g.isTopic {
+				c = g.checkTotal(c)
+			}
 			g.take(field, c, sure)
 			g.shape.Mapping = g.shape.Mapping.Merge(g.refunds(field, c))
 		}
-		s := sample{c, field, cmp.Or(currency, g.currency)}
-		notation, _ := s.best(notations.amounts)
-		if NamesCents(c.path) {
-			notation = event.Mapping{Money: "minor"}
-		} else if example := s.inThousands(); example != "" && g.shape.Mapping.DecimalMark+notation.DecimalMark == "" {
-			notation.DecimalMark = ","
-			g.assume("the point in " + example + " is a thousands separator (decimal_mark)")
-		} else if s.isWhole() && g.shape.Mapping.Money == "" {
-			if s.isInCents() {
-				notation = event.Mapping{Money: "minor"}
-				g.assume("amounts such as " + c.example() + " are in cents because none has decimals (money)")
-			} else {
-				g.assume("amounts such as " + c.example() + " are not in cents (money)")
-			}
-			g.doubt(field)
-		}
-		g.shape.Mapping = g.shape.Mapping.Merge(notation)
+		g.detectAmountFormat(sample{c, field, cmp.Or(currency, g.currency)})
 	}
+	g.preferRefundedAmount()
+	g.completeCurrency()
+}
+
+// detectAmountFormat sets the unit and the decimal mark that a column's amounts need.
+func (g *guess) detectAmountFormat(s sample) {
+	c, field := s.column, s.field
+	notation, _ := s.best(notations.amounts)
+	if NamesCents(c.path) {
+		notation = event.Mapping{Money: "minor"}
+	} else if example := s.inThousands(); example != "" && g.shape.Mapping.DecimalMark+notation.DecimalMark == "" {
+		notation.DecimalMark = ","
+		g.assume("the point in " + example + " is a thousands separator (decimal_mark)")
+	} else if s.isWhole() && g.shape.Mapping.Money == "" {
+		if s.isInCents() {
+			notation = event.Mapping{Money: "minor"}
+			g.assume("amounts such as " + c.example() + " are in cents because none has decimals (money)")
+		} else {
+			g.assume("amounts such as " + c.example() + " are not in cents (money)")
+		}
+		g.doubt(field)
+	}
+	g.shape.Mapping = g.shape.Mapping.Merge(notation)
 }
 
 // doubt lowers the confidence in a field whose column is clear, but whose unit is a guess.
@@ -509,6 +723,9 @@ func (g *guess) others() {
 		// in a payment record, a plain id is the payment id
 		if field == "payment_id" && c == nil && g.stream == "payment" {
 			c, sure = g.find("id", "")
+			if subject := g.entityID(); c != nil && c.role == roleID && subject != g.chosen["order_id"] {
+				c = subject
+			}
 		}
 		if id, _ := g.find("id", ""); id != nil && field == "customer_id" && g.stream == "account" &&
 			(g.chosen["type"] == nil || g.isChange()) { // in a customer table, a plain id is the customer id
@@ -584,6 +801,12 @@ func (g *guess) isOfLines(list string) bool {
 // events.
 func (g *guess) id() {
 	c, sure := g.find("id", "")
+	if own := g.withRole(roleID); own != nil {
+		c, sure = own, 1
+	} else if g.isTopic && (g.chosen["type"] != nil || g.topicType != 0) &&
+		(c == g.chosen["order_id"] || c == g.chosen["payment_id"]) {
+		c, sure = g.bestBy((*column).eventIDScore, "id", "") // the order's or payment's next event repeats its id
+	}
 	if c != nil && !g.isChange() && len(c.in) == g.records && c.isUnique() {
 		g.take("id", c, sure)
 		return
@@ -593,9 +816,13 @@ func (g *guess) id() {
 		if field == "customer_id" && g.chosen["order_id"] != nil {
 			continue
 		}
-		if c := g.chosen[field]; c != nil && c.list == "" && c.path != operation && len(c.in) == g.records {
-			parts = append(parts, "{"+c.path+"}")
+		if c := g.chosen[field]; c != nil && c.list == "" && c.path != operation && c.path != kafkaTime &&
+			len(c.in) == g.records {
+			parts = append(parts, asTemplate(c.path))
 		}
+	}
+	if t := g.shape.Mapping.Constants["type"]; g.isTopic && g.topicType != 0 && t != "" && len(parts) > 0 {
+		parts = slices.Insert(parts, 0, t) // the order's other topics may give the same parts
 	}
 	if c := g.chosen["amount"]; g.shape.Mapping.NegativeAmounts != "" && len(c.in) == g.records {
 		parts = append(parts, "{"+c.path+"}") // a payment can be refunded several times in one day
@@ -604,6 +831,9 @@ func (g *guess) id() {
 		parts = []string{"{" + g.chosen["time"].path + "}"}
 	}
 	source := strings.Join(parts, ":")
+	if c := g.chosen["amount"]; g.isTopic && c != nil && g.chosen["time"].path == kafkaTime {
+		source += ":{" + c.path + "} | " + source // without a time, only that tells partial refunds apart
+	}
 	g.shape.Mapping.Fields["id"] = source
 	g.shape.Matches = append(g.shape.Matches, Match{"id", source, 0.9})
 }

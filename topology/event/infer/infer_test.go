@@ -75,11 +75,11 @@ func checkShape(t *testing.T, topic string, records, events []string) {
 
 func TestUnmappedFieldsAreExplained(t *testing.T) {
 	for _, c := range []struct{ topic, record, want string }{
-		{"orders", `{"order_id":"o1","time":1769850902,"quantity":2,"price":10.25}`, "no total is mapped: price looks"},
+		{"orders", `{"order_id":"o1","time":1769850902,"quantity":2,"price":10.25}`, "computes it as price * quantity"},
 		{"payments", `{"order_id":"o1","time":1769850902,"pspStatus":"X7"}`, "values of pspStatus aren't recognized"},
 	} {
 		shape, err := From([][]byte{[]byte(c.record)}, c.topic, "EUR")
-		if err != nil || !strings.Contains(strings.Join(shape.Assumed, "\n"), c.want) {
+		if err != nil || !strings.Contains(strings.Join(append(shape.Assumed, shape.Questions...), "\n"), c.want) {
 			t.Errorf("%s: %q, %v", c.record, shape.Assumed, err)
 		}
 	}

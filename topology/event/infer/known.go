@@ -3,7 +3,9 @@ package infer
 import (
 	"cmp"
 	"errors"
+	"maps"
 	"slices"
+	"strings"
 
 	"weir/topology/event"
 )
@@ -32,6 +34,20 @@ func readBy(samples [][]byte) (best string) {
 		}
 	}
 	return best
+}
+
+// missesMoney reports whether a preset lacks an amount, a currency or a status that inference has found in the same
+// records. The preset would accept them, and give wrong sums.
+func missesMoney(preset string, inferred *Shape) bool {
+	byTopic, _ := event.Preset(preset) // the name comes from PresetNames
+	for _, field := range []string{"total", "amount", "currency"} {
+		first, _, _ := strings.Cut(inferred.Mapping.Fields[field], " | ")
+		reads := func(m event.Mapping) bool { return slices.Contains(strings.Split(m.Fields[field], " | "), first) }
+		if first != "" && !slices.ContainsFunc(slices.Collect(maps.Values(byTopic)), reads) {
+			return true
+		}
+	}
+	return len(inferred.Mapping.Events) > 0
 }
 
 // hasNegativePayments reports whether the preset rejects any sample because of a negative payment amount.

@@ -40,14 +40,15 @@ email_hash: emailhash emailsha256 emailsha mailsha hashedemail
 customer_created_at: customercreatedat customersince registeredat signupdate accountcreatedat buyersince
 cancel_reason: cancelreason cancellationreason cancelledreason reason why
 client.ip: ip clientip ipaddress browserip customeripaddress customerip remoteaddr shopperip
-client.device_id: deviceid device devicefingerprint clientdeviceid fingerprint
+client.device_id: deviceid device devicefingerprint clientdeviceid browserfingerprint clientfingerprint
 client.session_id: sessionid session clientsessionid carttoken checkouttoken
 client.user_agent: useragent clientuseragent customeruseragent browser
 payment_id: paymentid transactionid chargeid paymentintent paymentintentid pspreference paymentreference
   paymentref txid txnid charge paymentno ref
+refund_id: refundid
 method: method paymentmethod paymenttype paymentmethodtype gateway provider cardtype
 decline_code: declinecode failurecode failurereason errorcode declinereason refusalreason reason why
-card.fingerprint: cardfingerprint cardhash cardtoken cardid panhash
+card.fingerprint: cardfingerprint cardhash cardtoken cardid panhash paymentfingerprint
 card.bin: cardbin bin creditcardbin iin
 card.last4: cardlast4 last4 lastfour cardlastfour
 card.country: cardcountry issuercountry bincountry
@@ -63,7 +64,7 @@ items.seller_id: sellerid seller vendorid vendor merchantid
 items.quantity: quantity qty count units pieces pcs amount number stock stocklevel stockquantity available onhand
   quantityonhand inventory left
 items.price: price unitprice itemprice pricecents unitpricecents amount priceeach pricevalue priceamount unitpricevalue
-  unitpriceamount
+  unitpriceamount cost
 `)
 
 func namesOf(lines string) map[string][]string {
@@ -121,7 +122,7 @@ func hinted(field string, words []string) bool {
 // wrappers are names of objects that only wrap the record. They don't lower a score, so data.order.total scores the
 // same as total.
 var wrappers = strings.Fields(`data payload event body message record detail object attributes value
-	order payment shipment fulfillment transaction charge`)
+	eventdata eventpayload order payment shipment fulfillment transaction charge`)
 
 // Name scores range from 0 to 1.
 const (
@@ -150,7 +151,20 @@ func (c *column) nameScore(field string) float64 {
 		}
 		best = max(best, named-byParent*float64(c.foreignParents(i)))
 	}
+	for _, a := range c.aliases {
+		if a.fields == nil || slices.Contains(a.fields, field) {
+			best = max(best, a.nameScore(field))
+		}
+	}
 	return best
+}
+
+// eventIDScore is nameScore for an event's id, if a plain "id" is known to be something else.
+func (c *column) eventIDScore(field string) float64 {
+	if c.names[len(c.names)-1] == "id" {
+		return 0
+	}
+	return c.nameScore(field)
 }
 
 // productNameScore is nameScore for a product's name. Any other "name" may be a person's, which erasure wouldn't find.

@@ -62,7 +62,7 @@ func (t *table) lists() (paths []string) {
 
 // in returns a table that treats the elements of an array as records.
 func (t *table) in(list string) *table {
-	inner := &table{records: t.records}
+	inner := &table{records: t.records, byPath: map[string]*column{}}
 	for _, c := range t.columns {
 		if c.list == list {
 			element := *c

@@ -68,14 +68,14 @@ func (g *guess) timeNamed(names []string) *column {
 const operation = "__op"
 
 // isChange reports whether the records are Debezium change events.
-func (g *guess) isChange() bool { return g.byPath["\x00"+operation] != nil }
+func (g *guess) isChange() bool { return g.at(operation) != nil && !g.ofOutbox }
 
 // isRow reports whether the records look like database rows, each of which can imply several events.
 func (g *guess) isRow() bool {
 	if g.isChange() {
 		return true
 	}
-	if g.named(stateNames) == nil && g.eventNames() != nil {
+	if g.ofOutbox || g.isDecidedByTopic() || g.named(stateNames) == nil && g.eventNames() != nil {
 		return false
 	}
 	for _, c := range g.columns {
@@ -83,7 +83,7 @@ func (g *guess) isRow() bool {
 			return false // a type column means that each record is one event
 		}
 	}
-	return g.named(changedNames) != nil && g.stateColumn() != nil || g.isOrderList() ||
+	return g.named(changedNames) != nil && g.stateColumn() != nil || g.isOrderList() || g.isStateLog() ||
 		slices.ContainsFunc(slices.Collect(maps.Values(timeColumns)),
 			func(names []string) bool { return g.timeNamed(names) != nil })
 }
@@ -140,12 +140,17 @@ func (g *guess) eventsOfRows() error {
 		}
 		r.add(event.OrderCreated, r.fields["time"])
 	}
+	if g.stream == "payment" && isOfRefunds(g.name) {
+		types = nil
+		r.mapRefunds()
+	}
 	for _, t := range types {
 		if t != event.OrderCreated {
 			r.mapEvent(t)
 		}
 	}
-	r.deleted()
+	r.mapPaymentsWithoutStatus()
+	r.explainDeletions()
 	r.updated()
 	if len(g.shape.Mapping.Events) == 0 {
 		return ErrForeign
@@ -154,6 +159,8 @@ func (g *guess) eventsOfRows() error {
 	if !slices.ContainsFunc(g.shape.Mapping.Events, usesTime) {
 		g.shape.Matches = slices.DeleteFunc(g.shape.Matches, func(m Match) bool { return m.Field == "time" })
 	}
+	g.askAboutRefunds()
+	g.explainTime()
 	_, err := event.Compile(g.shape.Mapping)
 	return err
 }
@@ -207,6 +214,9 @@ func (r *rows) meaningOf(state string) event.Type {
 	if r.stream == "order" && slices.Contains(over, strings.Join(Translate(state), "")) {
 		return event.ShipmentDispatched
 	}
+	if r.stream == "payment" && hasAny(wordsOf(state), paidWords) && typeOfStatus(state, r.stream) == 0 {
+		return r.typeOfValue(r.state, state, r.stream)
+	}
 	return typeOfStatus(state, r.stream)
 }
 
@@ -256,9 +266,6 @@ func (r *rows) mapEvent(t event.Type) {
 		}
 	}
 }
-
-// changeTime is the column with the time at which the database changed the row.
-const changeTime = "__source_ts_ms"
 
 // isSeen reports whether the samples justify mapping t, which usually means that they contain one of the states. For
 // orders, a captured payment requires an explicit payment status; "shipped" isn't enough.
@@ -341,20 +348,47 @@ func (r *rows) rowID() string {
 	return ""
 }
 
-// deleted maps row deletions: a deleted order is cancelled, and a deleted captured payment is refunded.
-func (r *rows) deleted() {
+// mapRefunds maps a table whose rows are refunds. Its status "succeeded" doesn't mean that money has arrived.
+func (r *rows) mapRefunds() {
+	time := cmp.Or(r.timeNamed(timeColumns[event.PaymentRefunded]), r.changed, r.chosen["time"])
+	if time == nil {
+		return
+	}
+	r.shape.Unknown = nil
+	if r.state == nil {
+		r.add(event.PaymentRefunded, time.path)
+	} else {
+		states := slices.DeleteFunc(slices.Sorted(maps.Keys(r.states)), func(state string) bool {
+			return typeOfRefundStatus(state) == 0
+		})
+		r.addByState(event.PaymentRefunded, r.state.path, "", states, time.path)
+	}
+	if id := cmp.Or(r.named([]string{"refundid"}), r.named([]string{"id"})); id != nil {
+		r.shape.Mapping.Events[0].Fields["refund_id"] = id.path // a payment can be refunded several times
+	}
+	r.shape.Matches = append(r.shape.Matches, Match{event.PaymentRefunded.String(), time.path, 0.8})
+}
+
+// mapPaymentsWithoutStatus maps a table that only gets a row when a payment has succeeded.
+func (r *rows) mapPaymentsWithoutStatus() {
+	if r.stream == "payment" && r.state == nil && len(r.shape.Mapping.Events) == 0 && r.chosen["time"] != nil {
+		r.add(event.PaymentCaptured, r.fields["time"])
+		r.ask("the rows have no status, so each counts as money that has arrived. If some are attempts or failures, " +
+			"map the field that says so (type)")
+	}
+}
+
+// explainDeletions says that deleted rows are ignored, and how a shop that deletes to cancel or refund can say so.
+func (r *rows) explainDeletions() {
+	const ignored = "deleted rows are ignored, because shops archive old rows; if yours deletes a row to "
 	switch {
 	case !r.isChange():
 	case r.stream == "order":
-		r.addByState(event.OrderCancelled, operation, "", []string{"d"}, changeTime)
-	case r.stream == "payment" && r.state != nil:
-		var paid []string
-		for _, state := range slices.Sorted(maps.Keys(r.states)) {
-			if r.states[state] == event.PaymentCaptured {
-				paid = append(paid, state)
-			}
-		}
-		r.addByState(event.PaymentRefunded, "{"+operation+"}:{"+r.state.path+"}", "d:", paid, changeTime)
+		r.assume(ignored + "cancel an order, add this at the end of events: {fields: {type: " + operation +
+			", order_id: '" + r.fields["order_id"] + "', time: " + changeTime +
+			`}, types: {d: order.cancelled, "*": ignore}}`)
+	case r.stream == "payment":
+		r.assume(ignored + `refund a payment, see "Deleted rows" in docs/reference/mappings.md`)
 	}
 }
 
@@ -364,7 +398,7 @@ func (r *rows) deleted() {
 // event by its position in the mapping.
 func (r *rows) updated() {
 	total := r.chosen["total"]
-	if r.stream != "order" || total == nil || !r.isChange() || r.byPath["\x00"+changeTime] == nil {
+	if r.stream != "order" || total == nil || !r.isChange() || r.at(changeTime) == nil {
 		return
 	}
 	r.addByState(event.OrderUpdated, operation, "", []string{"u"}, changeTime)

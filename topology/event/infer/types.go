@@ -34,7 +34,7 @@ var verbs = map[string]map[event.Type]string{
 	"order": {
 		event.OrderCreated:   "created create placed new confirmed submitted received completed purchased bought ordered c r",
 		event.OrderUpdated:   "updated update changed modified edited u",
-		event.OrderCancelled: "cancelled canceled cancel voided d",
+		event.OrderCancelled: "cancelled canceled cancel voided",
 	},
 	"payment": {
 		event.PaymentAttempted:  "attempted initiated started created requested pending processing",

@@ -45,7 +45,8 @@ func (g *guess) byValue(field, list string) (*column, float64) {
 	var fallback *column // a match outside the record's value, such as $key; used as a fallback
 	for _, c := range g.columns {
 		switch {
-		case c.list != "" || len(c.values) == 0 || !is(c):
+		case c.list != "" || len(c.values) == 0 || c.role == roleOther || c.role == roleID || !is(c):
+		case g.isForeign(c, field) || strings.HasPrefix(c.path, "__"): // Debezium's metadata
 		case c.path[0] != '$':
 			return c, byValues
 		case fallback == nil:
@@ -69,6 +70,11 @@ func (g *guess) isTime(c *column) bool {
 func (g *guess) isOrderNumber(c *column) bool {
 	if !g.inMost(c) || c == g.chosen["time"] || c == g.chosen["type"] || isCurrency(c) || g.fits("time", c) == 1 {
 		return false
+	}
+	for field := range entities {
+		if field != "order_id" && isIDOf(field, spelling.Fold(c.last)) {
+			return false // such as customerId
+		}
 	}
 	shared, all := false, 0
 	for value, n := range c.values {

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"errors"
 	"io"
+
+	"weir/topology/internal/payload"
 )
 
 // The text type buffers input that has been read but not yet consumed.
@@ -139,6 +141,9 @@ func (t *text) hasJSONBelow() bool {
 	for at, lines, rows := 0, 0, 0; lines < maxAbove && rows < 2 && t.has(at); lines++ {
 		end := t.lineEnd(at)
 		if bytes.HasPrefix(t.data[at:], []byte(`{"`)) && !bytes.HasPrefix(t.data[at:], []byte(`{""`)) {
+			return true
+		}
+		if line := t.data[at:end]; len(payload.Unquote(line)) < len(line) { // as Debezium's outbox router writes events
 			return true
 		}
 		if bytes.ContainsFunc(t.data[at:end], isDelimiter) {

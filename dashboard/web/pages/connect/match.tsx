@@ -58,6 +58,7 @@ export function Match({ found, samples, busy, onChange }: Matching) {
           )}
         </section>
         <div class="c4 col gap">
+          <Figures found={found} />
           <Works found={found} />
           <Blind found={found} />
         </div>
@@ -308,6 +309,27 @@ function Types({ source, mapping, onChange }: Way) {
         </label>
       ))}
     </div>
+  )
+}
+
+/** Shows what the samples add up to, and what to check before trusting that. */
+function Figures({ found: { figures, doubts } }: { found: api.Connection }) {
+  if (!figures) return null // an earlier version's server
+  return (
+    <section class="panel" aria-labelledby="p-sample">
+      <header>
+        <h2 id="p-sample">The sample gives</h2>
+      </header>
+      <div class="body col gap">
+        <p>
+          <b class="b">{plural(figures.orders, 'order')}</b>, and Sales of{' '}
+          <b class="b">{figures.sales.join(', ') || '0'}</b>
+        </p>
+        {doubts.map(doubt => (
+          <p class="sm">Check this: {doubt}.</p>
+        ))}
+      </div>
+    </section>
   )
 }
 

@@ -1,0 +1,106 @@
+package infer
+
+import (
+	"slices"
+	"strings"
+
+	"weir/topology/spelling"
+)
+
+// A name means what the object around it says: a fingerprint is a card's or a device's, and an amount may be the tax.
+
+const (
+	ofOthers = "seller merchant vendor supplier store shop warehouse driver courier agent employee restaurant"
+	ofPeople = "customer user buyer shopper account address"
+	ofCards  = "card method instrument issuer"
+	notTotal = `tax taxes vat shipping delivery discount discounts fee fees tip coupon voucher promotion balance wallet
+		limit loyalty previous old before ` + ofPeople
+)
+
+// foreignOwners lists, by field, the words in an enclosing object's name that rule a column out.
+var foreignOwners = map[string]string{
+	"total":            notTotal + " refund",
+	"amount":           notTotal,
+	"items.price":      notTotal + " total",
+	"time":             ofPeople + " card product " + ofOthers,
+	"id":               ofPeople + " product " + ofCards + " " + ofOthers,
+	"order_id":         ofPeople + " " + ofCards + " " + ofOthers,
+	"customer_id":      ofOthers,
+	"channel":          "payment meta metadata header headers " + ofCards + " " + ofPeople,
+	"country":          ofCards + " " + ofOthers,
+	"region":           "payment shipment meta metadata " + ofOthers,
+	"method":           "shipping shipment delivery http request auth",
+	"card.fingerprint": "gift loyalty",
+	"client.ip":        "server host terminal " + ofOthers,
+	"client.device_id": "terminal " + ofCards + " " + ofOthers,
+}
+
+// isForeign reports whether the object that a column is in shows that it isn't the field, whatever its own name is.
+func (g *guess) isForeign(c *column, field string) bool {
+	if g.stream == "account" || g.stream == "inventory" || g.stream == "product" || c.role != "" {
+		return false
+	}
+	if field == "channel" && slices.ContainsFunc(c.sortedValues(), namesService) {
+		return true
+	}
+	for _, parent := range c.steps[:len(c.steps)-1] {
+		words := wordsOf(parent)
+		isOrder := slices.ContainsFunc(words, func(word string) bool { return streamOf(word) == "order" })
+		isTaxed := hasAny(words, "with incl including inc after")
+		if hasAny(words, foreignOwners[field]) && !isOrder && !isTaxed {
+			return true
+		}
+	}
+	return false
+}
+
+// namesService reports whether a value looks like the sender of an event, such as order-service or /orders.
+func namesService(value string) bool {
+	return strings.ContainsAny(value, "/:") || hasAny(wordsOf(value), "service svc microservice")
+}
+
+// alias is another name of a column, which counts for some fields. Without any, it counts for all.
+type alias struct {
+	*column
+	fields []string
+}
+
+// valueObjectAlias returns the name of the object around a column that only holds that object's value, as in
+// totalPrice.centAmount, createdAt.seconds and orderId.value.
+func valueObjectAlias(path string, steps []string) []alias {
+	n := len(steps) - 1
+	if n == 0 || slices.Contains(wrappers, spelling.Fold(steps[n-1])) {
+		return nil
+	}
+	parent := &column{path: path, last: steps[n-1], names: suffixesOf(steps[:n])}
+	switch leaf := spelling.Fold(steps[n]); {
+	case leaf == "value" && strings.HasSuffix(spelling.Fold(parent.last), "id"),
+		slices.Contains(strings.Fields("string int long float double"), leaf): // a union in Avro's JSON encoding
+		return []alias{{column: parent}}
+	case slices.Contains(strings.Fields("amount value centamount cents amountcents minorunits"), leaf):
+		return []alias{{parent, []string{"total", "amount", "items.price"}}}
+	case leaf == "seconds" || leaf == "epochsecond":
+		return []alias{{parent, []string{"time"}}}
+	}
+	return nil
+}
+
+// cardParts are the folded names of fields that only a card has.
+var cardParts = strings.Fields("last4 lastfour cardlast4 expmonth expirymonth expyear cardbrand")
+
+// markCards names the fields of an object that is a card as the card's, even if the object has another name.
+func (t *table) markCards() {
+	for _, c := range t.columns {
+		name, n := spelling.Fold(c.last), len(c.steps)-1
+		isSibling := func(other *column) bool {
+			return other.list == c.list && slices.Equal(other.steps[:len(other.steps)-1], c.steps[:n]) &&
+				slices.Contains(cardParts, spelling.Fold(other.last))
+		}
+		if name != "fingerprint" && (n == 0 || name != "country" && name != "funding") {
+			continue
+		}
+		if n > 0 && hasAny(wordsOf(c.steps[n-1]), ofCards) || slices.ContainsFunc(t.columns, isSibling) {
+			c.names, c.translations = []string{"card" + name}, nil
+		}
+	}
+}
