@@ -76,6 +76,9 @@ func (g *processor) send(s *shard, in logic.Input, r *logic.Record) error {
 	if found.Ignored && !g.finder.IsWhole() {
 		return nil // a database row maps to many events, including some that haven't happened yet
 	}
+	if found.Ignored && r.Value == nil {
+		return nil // forwarding would turn the tombstone of a deleted row into an empty record, which is refused
+	}
 	if found.Key != s.event.OrderID { // the producer's own key, which may be a card number
 		found.Key = g.parser.RedactKey(found.Key, g.parser.Redact(r.Value))
 	}
