@@ -166,7 +166,9 @@ func TestConnectPrintsNextSteps(t *testing.T) {
 func TestConnectShowsTheFiguresOfFilesNamedAfterTheirTopics(t *testing.T) {
 	dir := t.TempDir()
 	var files []string
-	for _, f := range [][2]string{{"order-created", "10.50"}, {"payment-succeeded", "10.50"}, {"payment-refunded", "0.50"}} {
+	for _, f := range [][2]string{
+		{"order-created", "10.50"}, {"payment-succeeded", "10.50"}, {"payment-refunded", "0.50"},
+	} {
 		files = append(files, filepath.Join(dir, f[0]+".ndjson"))
 		record := `{"orderId":"o-1","amount":"` + f[1] + `","currency":"EUR","createdAt":"2026-01-31T09:15:02Z"}`
 		if err := os.WriteFile(files[len(files)-1], []byte(record), 0o600); err != nil {

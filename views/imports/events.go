@@ -74,7 +74,8 @@ func readEvents(ctx context.Context, files []File, o Options, now time.Time, r *
 		store: o.Store, summarized: map[[2]int]int64{}}
 	for _, f := range files {
 		parser := cmp.Or(f.parser, o.Parser)
-		if sources, ok := parser.(interface{ ParserFor(file string) Parser }); ok { // a file may be named after its topic
+		// A file may be named after its topic.
+		if sources, ok := parser.(interface{ ParserFor(file string) Parser }); ok {
 			parser = sources.ParserFor(f.Name)
 		}
 		for record, err := range records(ctx, f, o.Parser) {

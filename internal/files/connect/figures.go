@@ -155,7 +155,8 @@ func (p *Proposal) Misplaced(sources *ingest.Sources) (doubts []string) {
 		})
 		if other != "" {
 			doubts = append(doubts, fmt.Sprintf("the mapping of %s accepts the records of %s too, so weir import and "+
-				"weir replay would misread that file. Name it after its topic, as in %s.ndjson", other, look.Name, look.Topic))
+				"weir replay would misread that file. Name it after its topic, as in %s.ndjson",
+				other, look.Name, look.Topic))
 		}
 	}
 	return doubts

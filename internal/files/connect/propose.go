@@ -135,7 +135,7 @@ func Propose(cfg *configs.Config, samples []Samples, currency string) (*Proposal
 	for i := range p.Looks {
 		look := &p.Looks[i]
 		if look.Omitted == nil && look.Provider == "" {
-			if look.Shape.Preset == "" && slices.Contains([]string{"orders", "payments", "shipments"}, look.Shape.Stream) {
+			if look.Shape.Preset == "" && !slices.Contains(optionalStreams, look.Shape.Stream) {
 				look.Topic = cmp.Or(look.Topic, topicOfFile(look.Name))
 			}
 			look.Topic = cmp.Or(look.Topic, streams[look.Shape.Stream], look.Shape.Stream)

@@ -179,8 +179,8 @@ func (g *guess) askAboutRefunds() {
 			slices.ContainsFunc(c.sortedValues(), isOfRefunds)
 		_, isNested := g.shape.Mapping.Each[c.list]
 		if g.isTopic && (isAmount || isKind) && !isRead(c) && !isNested && !isOfRefunds(g.name) {
-			g.ask(strings.TrimPrefix(c.list+"."+c.path, ".") + " seems to report refunds, but the mapping doesn't read " +
-				"it. If it does, map them to payment.refunded")
+			g.ask(strings.TrimPrefix(c.list+"."+c.path, ".") + " seems to report refunds, but the mapping " +
+				"doesn't read it. If it does, map them to payment.refunded")
 			return
 		}
 	}
