@@ -121,12 +121,25 @@ func TestNewServersCopyTheFactsInTurnAndFollowKafka(t *testing.T) {
 func TestFactsAreFilledIfNoPeerHasAUsableCopy(t *testing.T) {
 	t.Parallel()
 	k, dying := shopWithPeer(t)
-	writes := 0
-	dying.onWrite.Store(new(func() {
-		if writes++; writes > 4 {
-			panic(http.ErrAbortHandler)
+	breakCopies := func(n int) {
+		var arm func(left int)
+		arm = func(left int) {
+			writes := 0
+			dying.onWrite.Store(new(func() {
+				if writes++; writes <= 4 {
+					return
+				}
+				if left > 1 {
+					arm(left - 1)
+				}
+				panic(http.ErrAbortHandler)
+			}))
 		}
-	}))
+		arm(n)
+	}
+	breakCopies(1)
+	k.openPeer(dying).wantDerived(t, "a=ann b=bob", 0) // the second try succeeds
+	breakCopies(2)
 	k.openPeer(dying).wantDerived(t, "a=ann b=bob", 2)
 
 	if os.Getenv("WEIR_KAFKA") == "" { // a second cluster with the same names and offsets

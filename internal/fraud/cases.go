@@ -12,6 +12,7 @@ import (
 	"weir/internal/fraud/alerts"
 	"weir/internal/fraud/entities"
 	"weir/internal/shops/settings"
+	"weir/internal/support/peers"
 	"weir/views/caseevents"
 	"weir/views/find"
 	"weir/views/queue"
@@ -42,7 +43,7 @@ func NewCases(c *core.Server) *Cases {
 	}
 	cases := queue.New(cfg)
 	if c.Peers != nil {
-		c.Peers.OfferCases(cases)
+		c.Peers.Offer(peers.Offer{Cases: cases})
 	}
 	c.Register(cases)
 	c.Health.CasesReady = func() bool { return tables.Alerts.Missing() || cases.IsReady() }

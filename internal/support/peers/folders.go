@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"weir/internal/support/filecopy"
+	"weir/topology/retry"
 )
 
 const (
@@ -30,6 +31,7 @@ const (
 type folderSources struct {
 	mu        sync.Mutex
 	addresses []string
+	failed    failures
 	usedAt    time.Time
 }
 
@@ -38,13 +40,10 @@ type Cases interface {
 	OpenFiles(program string, take func(file *os.File, size int64)) error
 }
 
-// OfferCases sets the cases that this server sends. Until then, it refuses requests for them.
-func (p *Peers) OfferCases(c Cases) { p.cases.Store(&c) }
-
 func (p *Peers) sendTable(w http.ResponseWriter, r *http.Request) {
 	p.sendFolder(w, r, func(files *filecopy.Opened) error {
-		offer := p.offer.Load()
-		if offer == nil || offer.Facts() == nil { // it may still be reading the tables too
+		offer := p.offered()
+		if offer.Tables == nil || offer.completeFacts() == nil { // it may still be reading the tables too
 			return errIncomplete
 		}
 		partition, err := strconv.ParseInt(r.PathValue("partition"), 10, 32)
@@ -57,7 +56,7 @@ func (p *Peers) sendTable(w http.ResponseWriter, r *http.Request) {
 
 func (p *Peers) sendCases(w http.ResponseWriter, r *http.Request) {
 	p.sendFolder(w, r, func(files *filecopy.Opened) error {
-		cases := p.cases.Load()
+		cases := p.offered().Cases
 		if cases == nil {
 			return errIncomplete
 		}
@@ -65,7 +64,7 @@ func (p *Peers) sendCases(w http.ResponseWriter, r *http.Request) {
 		if err != nil {
 			return err
 		}
-		return (*cases).OpenFiles(string(program), files.Add)
+		return cases.OpenFiles(string(program), files.Add)
 	})
 }
 
@@ -104,7 +103,8 @@ func (p *Peers) CopyCases(ctx context.Context, program, dir string) bool {
 	return from != ""
 }
 
-// copyFolder returns the address of the first peer that has sent the folder, or "" if none could.
+// copyFolder returns the address of the first peer that has sent the folder, or "" if none could. Each peer gets a
+// second try. One that is broken isn't asked for later folders, but one that only lacks this folder is.
 func (p *Peers) copyFolder(ctx context.Context, what, path, dir string) (from string) {
 	s := &p.sources
 	s.mu.Lock()
@@ -113,7 +113,7 @@ func (p *Peers) copyFolder(ctx context.Context, what, path, dir string) (from st
 	ctx, cancel := context.WithTimeout(ctx, copyWithin)
 	defer cancel()
 	if time.Since(s.usedAt) > sourcesLast {
-		s.addresses = p.lookUp(ctx)
+		s.addresses, s.failed = p.lookUp(ctx), failures{}
 	}
 	receive := func(body io.Reader) error {
 		r := bufio.NewReader(body) // otherwise gob would read ahead
@@ -123,14 +123,31 @@ func (p *Peers) copyFolder(ctx context.Context, what, path, dir string) (from st
 		}
 		return filecopy.Receive(dir, list, r)
 	}
-	for _, address := range slices.Clone(s.addresses) {
-		err := p.fetch(ctx, address, path, receive)
-		if err == nil {
-			return address
+
+	for try := range triesPerPeer {
+		hasTriesLeft := false
+		for _, address := range slices.Clone(s.addresses) {
+			if try > 0 && s.failed[address] >= triesPerPeer {
+				continue
+			}
+			err := p.fetch(ctx, address, path, receive)
+			if err == nil {
+				delete(s.failed, address)
+				return address
+			}
+			if ctx.Err() != nil {
+				return ""
+			}
+
+			p.skip(s.failed, what, address, err)
+			if s.failed[address] < triesPerPeer {
+				hasTriesLeft = true
+			} else if !errors.Is(err, errIncomplete) {
+				s.addresses = slices.DeleteFunc(s.addresses, func(a string) bool { return a == address })
+			}
 		}
-		if !errors.Is(err, errIncomplete) && ctx.Err() == nil {
-			s.addresses = slices.DeleteFunc(s.addresses, func(a string) bool { return a == address })
-			p.Logger.Warn("cannot copy a view server's "+what, "from", address, "reason", err)
+		if !hasTriesLeft || !retry.Pause(ctx, retryPause) {
+			break
 		}
 	}
 	return ""

@@ -3,6 +3,7 @@
 package peers
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -25,6 +26,9 @@ const (
 
 	copyWithin  = time.Hour   // including the wait for a busy peer
 	stallWithin = time.Minute // for each read or write
+
+	triesPerPeer = 2
+	retryPause   = 250 * time.Millisecond
 )
 
 var (
@@ -39,8 +43,8 @@ type Peers struct {
 	Addresses func(context.Context) ([]string, error)
 	Logger    *slog.Logger
 
-	offer         atomic.Pointer[Offer]
-	cases         atomic.Pointer[Cases]
+	offering      sync.Mutex
+	offer         Offer
 	isSending     atomic.Bool // the facts
 	sendingFolder sync.Mutex
 	sources       folderSources
@@ -50,10 +54,47 @@ type Peers struct {
 type Offer struct {
 	Facts  func() *store.Store // returns nil while the store isn't complete
 	Tables *engine.Copies
+	Cases  Cases
 }
 
-// Offer sets what this server sends. Until then, it refuses all requests.
-func (p *Peers) Offer(o Offer) { p.offer.Store(&o) }
+// Offer adds the parts of o that are set to what this server sends. It refuses requests for the other parts.
+func (p *Peers) Offer(o Offer) {
+	p.offering.Lock()
+	defer p.offering.Unlock()
+	if o.Facts != nil {
+		p.offer.Facts = o.Facts
+	}
+	p.offer.Tables = cmp.Or(o.Tables, p.offer.Tables)
+	p.offer.Cases = cmp.Or(o.Cases, p.offer.Cases)
+}
+
+func (p *Peers) offered() Offer {
+	p.offering.Lock()
+	defer p.offering.Unlock()
+	return p.offer
+}
+
+// completeFacts returns the offered store of facts, or nil if there is none yet.
+func (o Offer) completeFacts() *store.Store {
+	if o.Facts == nil {
+		return nil
+	}
+	return o.Facts()
+}
+
+// failures counts by address how often peers couldn't send something.
+type failures map[string]int
+
+// skip logs why a peer couldn't send something, and counts that.
+func (p *Peers) skip(failed failures, what, address string, why error) {
+	failed[address]++
+	level := slog.LevelWarn
+	if errors.Is(why, errIncomplete) { // usual when servers start together
+		level = slog.LevelInfo
+	}
+	p.Logger.Log(context.Background(), level, "cannot copy a view server's "+what, "from", address, "reason", why,
+		"retrying", failed[address] < triesPerPeer)
+}
 
 // Handler sends what this server offers. It doesn't authenticate callers, so serve it only with the settings from
 // remote.TLS.
@@ -67,10 +108,7 @@ func (p *Peers) Handler() http.Handler {
 
 // sendFacts serves one copy at a time, so that this server's own requests keep most of its disk and network.
 func (p *Peers) sendFacts(w http.ResponseWriter, r *http.Request) {
-	var s *store.Store
-	if offer := p.offer.Load(); offer != nil {
-		s = offer.Facts()
-	}
+	s := p.offered().completeFacts()
 	if s == nil || s.Damage() != nil {
 		http.Error(w, errIncomplete.Error(), http.StatusServiceUnavailable)
 		return
@@ -107,20 +145,21 @@ func (w timedWriter) Write(data []byte) (int, error) {
 }
 
 // CopyFacts fills an empty, closed store from the first peer whose copy is usable; see store.Receive. It waits for
-// busy peers. If none is left, it logs that, and the store stays empty.
+// busy peers, and gives others a second try. If none is left, it logs that, and the store stays empty.
 func (p *Peers) CopyFacts(ctx context.Context, cfg store.Config, accept func(context.Context, []byte) error) {
 	limited, cancel := context.WithTimeout(ctx, copyWithin)
 	defer cancel()
-	failed, pauses := map[string]bool{}, retry.Growing{First: 250 * time.Millisecond, Longest: 15 * time.Second}
-	for hasWaited := false; ; hasWaited = true {
-		isCopied, mustWait := p.tryAll(limited, cfg, accept, failed)
-		if isCopied {
+	failed, pauses := failures{}, retry.Growing{First: retryPause, Longest: 15 * time.Second}
+	for hasWaited := false; ; {
+		round := p.tryAll(limited, cfg, accept, failed)
+		if round.isCopied {
 			return
 		}
-		if mustWait && !hasWaited {
+		if round.hasBusy && !hasWaited {
+			hasWaited = true
 			p.Logger.Info("waiting for a view server that is sending its store of facts to another")
 		}
-		if !mustWait || !retry.Pause(limited, pauses.Next()) {
+		if !round.hasBusy && !round.hasTriesLeft || !retry.Pause(limited, pauses.Next()) {
 			break
 		}
 	}
@@ -129,14 +168,17 @@ func (p *Peers) CopyFacts(ctx context.Context, cfg store.Config, accept func(con
 	}
 }
 
-// tryAll asks each peer that hasn't failed yet, until one has sent its store.
+// outcome is the result of asking all peers once.
+type outcome struct{ isCopied, hasBusy, hasTriesLeft bool }
+
+// tryAll asks each peer that has a try left, until one has sent its store.
 func (p *Peers) tryAll(ctx context.Context, cfg store.Config, accept func(context.Context, []byte) error,
-	failed map[string]bool) (isCopied, mustWait bool) {
+	failed failures) (round outcome) {
 	receive := func(body io.Reader) error {
 		return store.Receive(ctx, cfg, body, func(checkpoint []byte) error { return accept(ctx, checkpoint) })
 	}
 	for _, address := range p.lookUp(ctx) {
-		if failed[address] {
+		if failed[address] >= triesPerPeer {
 			continue
 		}
 		began := time.Now()
@@ -144,16 +186,15 @@ func (p *Peers) tryAll(ctx context.Context, cfg store.Config, accept func(contex
 		case err == nil:
 			p.Logger.Info("copied the store of facts", "from", address,
 				"took", time.Since(began).Round(time.Millisecond))
-			return true, false
+			return outcome{isCopied: true}
 		case errors.Is(err, errBusy):
-			mustWait = true
-		case errors.Is(err, errIncomplete): // it may be complete by the next round
+			round.hasBusy = true
 		case ctx.Err() == nil:
-			failed[address] = true
-			p.Logger.Warn("cannot copy a view server's store of facts", "from", address, "reason", err)
+			p.skip(failed, "store of facts", address, err)
+			round.hasTriesLeft = round.hasTriesLeft || failed[address] < triesPerPeer
 		}
 	}
-	return false, mustWait
+	return round
 }
 
 // lookUp returns the peers in random order, which spreads the copies among them.
