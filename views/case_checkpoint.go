@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/internal/support/changelog"
+	"weir/topology/client"
 	"weir/topology/logic"
 	rows "weir/topology/table"
 	"weir/views/links"
@@ -40,6 +41,7 @@ type caseProgress struct {
 	goalAsOf    time.Time
 	topicID     string
 	topicIDFrom caseEpoch
+	proofs      map[int32]client.Proof // of the partitions that the view has had no record of, from the same epoch
 }
 
 // caseEpoch changes when anything that cases are made from starts over. It is zero while that is incomplete.
@@ -101,15 +103,41 @@ func (t caseTables) Checkpoint(ctx context.Context) (checkpoint []byte, asOf tim
 		if p.topicID, err = t.topicID(ctx); err != nil {
 			return nil, asOf, err
 		}
+		if p.proofs, err = t.readProofs(ctx, p.offsets); err != nil {
+			return nil, asOf, err
+		}
 		p.topicIDFrom = p.epoch
 	}
 	positions := make([]changelog.Position, len(p.offsets))
 	for i, next := range p.offsets {
 		positions[i] = changelog.Position{Next: next, SeenAt: p.asOf.Truncate(time.Minute), // so that idling writes less
 			Partition: sink.Partition{Topic: t.list.orders.table, Partition: int32(i), TopicID: p.topicID}}
+		positions[i].Proof = p.proofs[int32(i)]
+		if proof, ok := t.list.orders.proofs.Load(int32(i)); ok { // the cases may have read rows up to there
+			positions[i].Proof = proof.(client.Proof)
+		}
 	}
 	checkpoint, err = json.Marshal(positions)
 	return checkpoint, p.asOf, err
+}
+
+// readProofs returns the proofs of the changelog of orders up to the given offsets, by partition.
+func (t caseTables) readProofs(ctx context.Context, offsets []int64) (map[int32]client.Proof, error) {
+	ctx, cancel := context.WithTimeout(ctx, topicIDWait)
+	defer cancel()
+	cl, err := t.list.orders.deps.Kafka.Client()
+	if err != nil {
+		return nil, err
+	}
+	defer cl.Close()
+
+	proofs := map[int32]client.Proof{}
+	for i, next := range offsets {
+		if proofs[int32(i)], err = client.ReadProof(ctx, cl, t.list.orders.table, int32(i), next-1); err != nil {
+			return nil, err
+		}
+	}
+	return proofs, nil
 }
 
 func (t caseTables) topicID(ctx context.Context) (string, error) {

@@ -78,5 +78,6 @@ func (f *Facts) checkPositions(ctx context.Context, checkpoint []byte) error {
 	}
 	defer cl.Close()
 	feed := &factsFeed{Facts: f, admin: kadm.NewClient(cl)}
-	return changelog.New(changelog.Config{Gaps: changelog.FindGaps}, feed, at.Positions).Check(ctx)
+	reader := changelog.New(changelog.Config{Kafka: f.orders.deps.Kafka, Gaps: changelog.FindGaps}, feed, at.Positions)
+	return reader.Check(ctx)
 }

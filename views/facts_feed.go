@@ -206,7 +206,7 @@ func (f *factsFeed) catchUp(ctx context.Context) error {
 func (f *factsFeed) check(ctx context.Context) error {
 	f.hasNewPartitions = false
 	if err := f.reader.Check(ctx); err != nil {
-		return err
+		return f.classify(err)
 	}
 	f.at.Positions = f.reader.Positions
 	if changelog.Find(f.at.Positions, f.orders.table, 0) == nil {
@@ -295,17 +295,23 @@ func (f *factsFeed) drain(ctx context.Context) error {
 		return err
 	}
 	err := f.reader.CatchUp(ctx)
-	if refused, ok := errors.AsType[*changelog.FetchError](err); ok {
-		if !client.IsDenied(err) || refused.Topic != f.archiveTopic() {
-			return fmt.Errorf("%w: %w", errFactsKafka, err)
-		}
-		f.noteDenied()
-		return changelog.ErrChanged
-	}
 	if f.reader.Lag() > 0 {
 		tasks.Wake(f.hurry)
 	}
-	return err
+	return f.classify(err)
+}
+
+// classify marks the follower's errors that the feed retries, and handles a denied read of the archive.
+func (f *factsFeed) classify(err error) error {
+	refused, ok := errors.AsType[*changelog.FetchError](err)
+	if !ok {
+		return err
+	}
+	if !client.IsDenied(err) || refused.Topic != f.archiveTopic() {
+		return fmt.Errorf("%w: %w", errFactsKafka, err)
+	}
+	f.noteDenied()
+	return changelog.ErrChanged
 }
 
 // commit stores the batch, wakes waiting requests, and then runs the merges that are due.

@@ -139,7 +139,8 @@ to use another S3-compatible server.`),
 		scratch := filepath.Join(os.TempDir(), fmt.Sprintf("weir-sink-%x", h.Sum64()))
 		return a.node().RunSink(ctx, args[0], func(metrics *metric.Current, r *prometheus.Registry) (node.Copier, error) {
 			l, err := files.NewLake(files.LakeConfig{Kafka: a.Kafka, Names: a.Names(), Metrics: metrics, Store: store,
-				Scratch: scratch, Partition: partition, Every: every, Logger: a.Logger, Registry: r})
+				Scratch: scratch, Partition: partition, Every: every, Logger: a.Logger, Registry: r,
+				PublicURL: strings.TrimRight(a.Serve.PublicURL, "/")})
 			if err != nil {
 				return nil, env.Usage(err)
 			}

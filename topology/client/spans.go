@@ -50,7 +50,7 @@ func Bounds(ctx context.Context, adm *kadm.Client, topics ...string) (starts, en
 // AwaitStable waits until no transaction is open at or before the given offsets of a topic's partitions, so that
 // consumers can see them. Kafka acknowledges a commit or abort before that is so.
 func AwaitStable(ctx context.Context, adm *kadm.Client, topic string, offsets map[int32]int64) error {
-	for {
+	for checkedAt := time.Now(); ; {
 		ends, err := adm.ListCommittedOffsets(ctx, topic)
 		if err == nil {
 			err = ends.Error()
@@ -58,13 +58,20 @@ func AwaitStable(ctx context.Context, adm *kadm.Client, topic string, offsets ma
 		if err != nil {
 			return err
 		}
-		stable := true
+		unstable := map[int32]Span{}
 		for p, at := range offsets {
-			end, ok := ends.Lookup(topic, p)
-			stable = stable && ok && end.Offset > at
+			if end, ok := ends.Lookup(topic, p); !ok || end.Offset <= at {
+				unstable[p] = Span{From: at, To: at + 1}
+			}
 		}
-		if stable {
+		if len(unstable) == 0 {
 			return nil
+		}
+		if time.Since(checkedAt) >= spanIdle {
+			checkedAt = time.Now()
+			if err := checkReachable(ctx, adm, topic, unstable); err != nil {
+				return err
+			}
 		}
 		if !retry.Pause(ctx, stablePause) {
 			return ctx.Err()
@@ -166,6 +173,9 @@ func ReadSpans(ctx context.Context, kafka Config, topic string, todo map[int32]S
 					open--
 				}
 			}
+			if err := checkReachable(ctx, kadm.NewClient(cl), topic, todo); err != nil {
+				return err
+			}
 		} else if errs := fetches.Errors(); len(errs) > 0 {
 			return errs[0].Err
 		}
@@ -190,6 +200,19 @@ func ReadSpans(ctx context.Context, kafka Config, topic string, todo map[int32]S
 		}
 		for p, s := range todo {
 			reached(p, s.From)
+		}
+	}
+	return nil
+}
+
+// checkReachable returns an ErrHistoryLost if a log ends before one of the spans does, so that nobody waits for records
+// that are gone. It ignores a failed request, because callers repeat it.
+func checkReachable(ctx context.Context, adm *kadm.Client, topic string, spans map[int32]Span) error {
+	ends, _ := adm.ListEndOffsets(ctx, topic)
+	for partition, s := range spans {
+		if end, ok := ends.Lookup(topic, partition); ok && end.Err == nil && s.From < s.To && end.Offset < s.To {
+			return fmt.Errorf("%w: partition %d of %s ends at offset %d, but had reached %d", ErrHistoryLost, partition,
+				topic, end.Offset, s.To)
 		}
 	}
 	return nil
@@ -258,6 +281,13 @@ const (
 func fetchOnce(
 	ctx context.Context, cl *kgo.Client, topic string, partition int32, offset int64, isolation int8,
 ) (*kmsg.FetchResponseTopicPartition, error) {
+	return fetchUpTo(ctx, cl, topic, partition, offset, isolation, spanFetchBytes/4)
+}
+
+// fetchUpTo is like fetchOnce, with a limit on the size of the response.
+func fetchUpTo(
+	ctx context.Context, cl *kgo.Client, topic string, partition int32, offset int64, isolation int8, bytes int32,
+) (*kmsg.FetchResponseTopicPartition, error) {
 	metadata, err := kadm.NewClient(cl).Metadata(ctx, topic)
 	if err != nil {
 		return nil, err
@@ -267,7 +297,7 @@ func fetchOnce(
 		return nil, fmt.Errorf("partition %d of %s has no leader", partition, topic)
 	}
 	from := kmsg.NewFetchRequestTopicPartition()
-	from.Partition, from.FetchOffset, from.PartitionMaxBytes = partition, offset, spanFetchBytes/4
+	from.Partition, from.FetchOffset, from.PartitionMaxBytes = partition, offset, bytes
 	req := kmsg.NewPtrFetchRequest()
 	req.IsolationLevel = isolation
 	req.Topics = []kmsg.FetchRequestTopic{{Topic: topic, TopicID: metadata.Topics[topic].ID,

@@ -17,6 +17,8 @@ import (
 	"time"
 
 	"github.com/syndtr/goleveldb/leveldb/storage"
+
+	"weir/topology/client"
 )
 
 // changelog is a fake changelog topic. A record's offset is its index.
@@ -361,7 +363,7 @@ func TestCopyIsRebuiltAfterLogTruncation(t *testing.T) {
 	if err := errors.Join(v.Set("row", []byte("lost")), v.SetOffset(41), v.settle()); err != nil {
 		t.Fatal(err)
 	}
-	v.fail(fmt.Errorf("%w: offset 35 follows 41", errLogCut))
+	v.fail(fmt.Errorf("%w: offset 35 follows 41", client.ErrHistoryLost))
 	if err := v.Close(); err == nil {
 		t.Error("closing a failed copy returned no error")
 	}

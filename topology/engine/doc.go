@@ -85,6 +85,7 @@
 //	thrifty.go         reduces disk writes with the embedded broker
 //	latejournal.go     buffers journals in memory
 //	purge.go           removes old row versions from disk after an erasure
+//	history.go         notices when a changelog loses records while a copy follows it
 //	origin.go          decides whether a local copy can catch up or must be rebuilt
 //	missed.go          detects open copies that may have missed tombstones
 //	stored.go          counts the local tables that this version can reuse

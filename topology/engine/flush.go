@@ -7,6 +7,7 @@ import (
 
 	"github.com/syndtr/goleveldb/leveldb"
 
+	"weir/topology/client"
 	"weir/topology/cores"
 	"weir/topology/event"
 )
@@ -93,6 +94,7 @@ func (s *Store) flush() error {
 	}
 	s.reading.lock()
 	handled, offset, written, stamp := s.settledFired, s.offset, s.written, s.deletions.stamp
+	proof := s.proof
 	s.flushing = s.settled
 	s.settled, s.settledFired, s.settledBytes = rows{}, fired{}, 0
 	s.reading.unlock()
@@ -102,14 +104,14 @@ func (s *Store) flush() error {
 	go func() {
 		w := <-s.rt.writers
 		defer s.rt.giveBack(w)
-		w.ahead, w.stamp = nil, stamp
+		w.ahead, w.stamp, w.proof = nil, stamp, proof
 		if offset >= 0 {
 			w.ahead = strconv.AppendInt(nil, offset, 10)
 		}
 		if s.rt.cfg.Thrifty { // beyond 3,000 entries, growing a batch takes quadratic time
 			w.batch = *leveldb.MakeBatch(min(2*s.flushing.bytes(), thriftyPiece) + keptBatchBytes)
 		} else if w.ahead != nil {
-			w.batch.Put(metaAhead, w.ahead)
+			w.putAhead(&w.batch)
 		}
 		earliest := handled.put(&w.batch) // before the rows: a row may ask for the same deadline again
 		added, err := s.addRows(w, &s.flushing)
@@ -118,6 +120,7 @@ func (s *Store) flush() error {
 			err = s.writeAhead(w)
 		}
 		if err == nil {
+			putProof(&w.batch, proof)
 			err = s.db.write(&w.batch, offset, written)
 		}
 		done <- err
@@ -210,16 +213,25 @@ func (s *Store) writeAhead(w *rowWriter) error {
 	if w.ahead == nil {
 		return nil
 	}
-	return s.db.note(s.db.Put(metaAhead, w.ahead, nil))
+	var b leveldb.Batch
+	w.putAhead(&b)
+	return s.db.note(s.db.Write(&b, nil))
+}
+
+// putAhead notes in a batch how far the rows of a write reach that may be cut short.
+func (w *rowWriter) putAhead(b *leveldb.Batch) {
+	b.Put(metaAhead, w.ahead)
+	putProof(b, w.proof)
 }
 
 // rowWriter is the memory of a write to LevelDB. A runtime has as many as there are cores: more writes at once would only need more.
 type rowWriter struct {
 	batch  leveldb.Batch
 	rows   []row
-	timers []timer // of these rows
-	ahead  []byte  // the value of metaAhead for these rows; nil if they have no offset
-	stamp  uint64  // for their index entries; see deletions
+	timers []timer      // of these rows
+	ahead  []byte       // the value of metaAhead for these rows; nil if they have no offset
+	proof  client.Proof // of the record at that offset
+	stamp  uint64       // for their index entries; see deletions
 }
 
 func newRowWriters() chan *rowWriter {

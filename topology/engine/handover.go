@@ -111,9 +111,8 @@ func copyFromPeer(cfg ViewConfig, path string, tp topicPartition, lookUp func() 
 	if err != nil {
 		return nil, err
 	}
-	hasTopicID := from.firstAfter == nil
 	_, err = os.Stat(path)
-	if cfg.FromPeer == nil || !os.IsNotExist(err) || !hasTopicID || from.end-from.start < minSeedRecords {
+	if cfg.FromPeer == nil || !os.IsNotExist(err) || !from.hasTopicID || from.end-from.start < minSeedRecords {
 		return from, nil
 	}
 	isCopied := cfg.FromPeer(cfg.Context, tp.topic, tp.partition, staged)

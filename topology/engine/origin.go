@@ -2,6 +2,7 @@ package engine
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -16,27 +17,32 @@ import (
 	"github.com/syndtr/goleveldb/leveldb"
 	lerrors "github.com/syndtr/goleveldb/leveldb/errors"
 
+	"weir/topology/client"
 	"weir/topology/event"
 )
 
 // origin describes, as reported by the brokers, the changelog partition that a local database was copied from. The
-// database is kept only if every change it missed can still be read. Otherwise it is deleted and restored from scratch.
+// database is kept only if the changelog still has the history that it was built from, and every change that it missed.
+// Otherwise it is deleted and restored from scratch.
 type origin struct {
 	identity       []byte // layout1, cluster id and topic id
-	start, end     int64  // first offset and end offset of the log
-	inTransactions bool   // the last row is followed by a commit marker
+	hasTopicID     bool
+	start, end     int64 // first offset and end offset of the log
+	inTransactions bool  // the last row is followed by a commit marker
 
 	// tombstoneTTL returns the topic's delete.retention.ms.
 	tombstoneTTL func() (time.Duration, error)
-	// firstAfter returns the offset of the first record written after the given time, or the end offset if there is
-	// none. It is nil if the topic has an id.
-	firstAfter func(time.Time) (int64, error)
+	// verify checks a copy's proof against the partition; see client.Proof.Verify.
+	verify func(client.Proof) error
 }
 
-func newOrigin(t *topicManager, topic string, partition int32) (*origin, error) {
-	o := &origin{tombstoneTTL: func() (time.Duration, error) { return t.deleteRetention(topic) }}
-	identity, named, err := t.identity(topic)
-	if o.identity = identity; err == nil {
+func newOrigin(t *topicManager, topic string, partition int32) (o *origin, err error) {
+	o = &origin{
+		tombstoneTTL: func() (time.Duration, error) { return t.deleteRetention(topic) },
+		verify:       func(p client.Proof) error { return p.Verify(context.Background(), t.cl, topic, partition) },
+	}
+	o.identity, o.hasTopicID, err = t.identity(topic)
+	if err == nil {
 		o.start, err = t.GetOffset(topic, partition, sarama.OffsetOldest)
 	}
 	if err == nil {
@@ -45,14 +51,8 @@ func newOrigin(t *topicManager, topic string, partition int32) (*origin, error) 
 	if err != nil {
 		return nil, err
 	}
-	if !named {
-		o.firstAfter = func(at time.Time) (int64, error) { return t.firstAfter(topic, partition, at) }
-	}
 	return o, nil
 }
-
-// clockSkew is the largest expected difference between broker and instance clocks.
-const clockSkew = time.Minute
 
 // outdated returns the reason a database can't catch up from its stored offset, or "" if it can.
 func (o *origin) outdated(db *leveldb.DB, path string) (string, error) {
@@ -94,21 +94,25 @@ func (o *origin) outdated(db *leveldb.DB, path string) (string, error) {
 	case offset+1 < o.start:
 		return "its offset is before the start of the changelog", nil
 	case max(offset, ahead) >= o.end:
-		return "its offset is past the end of the changelog", nil
+		return client.ErrHistoryLost.Error() + ": its offset is past the end of the changelog", nil
 	}
 	written, err := writtenAt(db, path)
 	if err != nil {
 		return "", err
 	}
-	if o.firstAfter != nil {
-		first, err := o.firstAfter(written.Add(clockSkew))
-		if err != nil {
-			return "", err
-		}
-		if first <= offset {
-			return "its changelog was deleted and recreated", nil
-		}
+	proof, err := storedProof(db)
+	if err != nil {
+		return "", err
 	}
+	if proof.Offset() < offset { // an earlier version wrote last, or the rows came from an instance
+		proof = client.ProofByTime(offset, written)
+	}
+	if err := o.verify(proof); errors.Is(err, client.ErrHistoryLost) {
+		return err.Error(), nil
+	} else if err != nil {
+		return "", err
+	}
+
 	next := offset + 1
 	if o.inTransactions {
 		next++
@@ -153,6 +157,22 @@ func storedWriteTime(db *leveldb.DB) (event.UnixMilli, error) {
 	}
 	ms, err := strconv.ParseInt(string(text), 10, 64)
 	return event.UnixMilli(ms), err
+}
+
+// storedProof returns the database's proof. One that is missing or unreadable counts as the zero Proof.
+func storedProof(db *leveldb.DB) (proof client.Proof, err error) {
+	text, err := getOrNil(db, metaProof)
+	if err != nil || proof.UnmarshalText(text) != nil {
+		return client.Proof{}, err
+	}
+	return proof, nil
+}
+
+// putProof adds a proof to a batch, unless it is the zero Proof.
+func putProof(b *leveldb.Batch, proof client.Proof) {
+	if text, _ := proof.MarshalText(); text != nil { // it never fails
+		b.Put(metaProof, text)
+	}
 }
 
 // openCopy returns a database that can catch up from its changelog. Pass db if the database is already open. A corrupt

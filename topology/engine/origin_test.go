@@ -1,7 +1,6 @@
 package engine
 
 import (
-	"errors"
 	"log/slog"
 	"math"
 	"path/filepath"
@@ -22,21 +21,14 @@ import (
 
 // unchanged returns an origin that test databases can always catch up from.
 func unchanged(string, int32) (*origin, error) {
-	return &origin{identity: []byte("identity"), end: math.MaxInt64,
+	return &origin{identity: []byte("identity"), hasTopicID: true, end: math.MaxInt64,
+		verify:       func(client.Proof) error { return nil },
 		tombstoneTTL: func() (time.Duration, error) { return 24 * time.Hour, nil }}, nil
 }
 
 // A copy is kept if the changelog still has everything it missed, and rebuilt otherwise.
 func TestCopiesThatMissedTooMuchAreRebuilt(t *testing.T) {
 	now := time.Now()
-	recreated := func(first int64) func(time.Time) (int64, error) {
-		return func(at time.Time) (int64, error) {
-			if !at.After(now.Add(-2 * time.Hour)) {
-				return 0, errors.New("asked for records that the copy has")
-			}
-			return first, nil
-		}
-	}
 	for _, c := range []struct {
 		name    string
 		change  func(*origin)
@@ -58,8 +50,9 @@ func TestCopiesThatMissedTooMuchAreRebuilt(t *testing.T) {
 			o.end, o.inTransactions = 43, true
 			o.tombstoneTTL = func() (time.Duration, error) { return time.Second, nil }
 		}, ""},
-		{"a topic without an id", func(o *origin) { o.firstAfter = recreated(42) }, ""},
-		{"a recreated topic without an id", func(o *origin) { o.firstAfter = recreated(0) }, "recreated"},
+		{"another history", func(o *origin) {
+			o.verify = func(client.Proof) error { return client.ErrHistoryLost }
+		}, "restored from a backup"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			path := filepath.Join(t.TempDir(), "0")

@@ -55,6 +55,7 @@ const (
 	offsetsGone    cause = "group has no committed offset (expired or deleted); resuming from the stored position"
 	offsetSetBack  cause = "committed offset was rewound; ignoring it because these records are already processed"
 	offsetSetAhead cause = "committed offset was moved forward; skipping records"
+	offsetPastEnd  cause = "committed offset is past the end of the log; resuming from the stored position"
 	topicRecreated cause = "topic was recreated; reading it from the start"
 	readerRebuilt  cause = "the next group's table is being rebuilt; reading the topic from the start"
 	logTruncated   cause = "Kafka lost the end of the log; resuming from the new end"
@@ -80,6 +81,9 @@ func resume(kept *table.Position, log inputLog) resumption {
 	sameTopic := len(log.id) > 0 && bytes.Equal(kept.TopicId, log.id)
 	if len(kept.TopicId) > 0 && len(log.id) > 0 && !sameTopic {
 		return resumption{next: log.start, cause: topicRecreated}
+	}
+	if sameTopic && log.start <= kept.NextOffset && kept.NextOffset <= log.end && log.end < log.committed {
+		return resumption{next: kept.NextOffset, cause: offsetPastEnd}
 	}
 	r := resumption{next: max(kept.NextOffset, log.committed)}
 	switch {

@@ -61,7 +61,7 @@ func (c *Copies) Poll(ctx context.Context, table string) ([]Position, error) {
 		case !ok || end.Err != nil:
 			tails[i].err = cmp.Or(end.Err, err)
 		case end.Offset < s.next():
-			s.fail(errLogCut)
+			s.fail(client.ErrHistoryLost)
 		case end.Offset > s.next():
 			fetches.Go(func() { tails[i] = t.readTail(ctx, s.partition, s.next(), end.Offset) })
 		}
@@ -80,7 +80,7 @@ func (t *remoteTable) checkOrigin(stores []*remoteStore, listed error) {
 		stores[0].fail(fmt.Errorf("the topic was deleted: %w", listed))
 	} else if listed == nil && t.unreachable.Load() > 0 {
 		if identity, _, err := t.topics.identity(t.name); err == nil && originName(identity) != stores[0].origin {
-			stores[0].fail(errLogCut)
+			stores[0].fail(client.ErrHistoryLost)
 		}
 	}
 }

@@ -143,13 +143,6 @@ func (t *topicManager) identity(topic string) (name []byte, hasID bool, err erro
 	return fmt.Appendf(nil, "%s%s %s", layout1, m.Cluster, d.ID), d.ID != kadm.TopicID{}, nil
 }
 
-// firstAfter is the first offset of a record that was written after at, the partition's end if there is none.
-func (t *topicManager) firstAfter(topic string, partition int32, at time.Time) (int64, error) {
-	return t.lookUp(topic, partition, func(ctx context.Context, topics ...string) (kadm.ListedOffsets, error) {
-		return t.adm.ListOffsetsAfterMilli(ctx, at.UnixMilli()+1, topics...)
-	})
-}
-
 // deleteRetention is a topic's delete.retention.ms.
 func (t *topicManager) deleteRetention(topic string) (time.Duration, error) {
 	return deleteRetention(context.Background(), t.cfg, t.adm, topic)

@@ -44,7 +44,8 @@ func (s *Service) follow(ctx context.Context, found func()) error {
 			s.closeStore(f.failure)
 			return err
 		case errors.Is(err, errReplaced):
-			s.cfg.Logger.Warn("topic was replaced; rebuilding the local copy", "topic", s.cfg.Topic.Name)
+			s.cfg.Logger.Warn("topic was replaced; rebuilding the local copy", "topic", s.cfg.Topic.Name,
+				"reason", err)
 			if f.st.Topic != topic.ID {
 				s.producer.Load().PurgeTopicsFromProducing(s.cfg.Topic.Name)
 			}
@@ -133,7 +134,7 @@ func (s *Service) newFollower(topic *client.TopicInfo) *follower {
 	}
 	var stored []*changelog.Position
 	for partition, next := range f.st.Next {
-		stored = append(stored, &changelog.Position{Next: next,
+		stored = append(stored, &changelog.Position{Next: next, Proof: f.st.Proofs[partition],
 			Partition: sink.Partition{Topic: topic.Name, Partition: partition, TopicID: f.st.Topic}})
 	}
 	s.complete.Store(false)
@@ -164,7 +165,7 @@ func (f *follower) Partitions(ctx context.Context) ([]sink.Partition, error) {
 // Restart accepts a new partition. For any other, the whole copy is rebuilt.
 func (f *follower) Restart(_ context.Context, _ *changelog.Position, why string) error {
 	if why != "" {
-		return errReplaced
+		return fmt.Errorf("%w: %s", errReplaced, why)
 	}
 	return nil
 }
@@ -181,6 +182,7 @@ func (f *follower) Store(context.Context) (err error) {
 	f.records, f.st.Topic = nil, f.topicID
 	for _, p := range f.reader.Positions {
 		f.st.Next[p.Partition.Partition] = p.Next
+		f.st.Proofs[p.Partition.Partition] = p.Proof
 	}
 	if len(records) > 0 {
 		f.denied.Store(false)

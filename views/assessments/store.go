@@ -11,6 +11,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"weir/topology/assessment"
+	"weir/topology/client"
 	"weir/topology/engine"
 )
 
@@ -94,6 +95,8 @@ func decode(stored []byte) (*entry, error) {
 type position struct {
 	Topic string          `json:"topic"` // its id
 	Next  map[int32]int64 `json:"next"`
+	// Proofs is by partition too. Earlier releases don't store it.
+	Proofs map[int32]client.Proof `json:"proofs"`
 	// EntitiesSince is the time from which all records have their keyEntity. Earlier releases don't store it.
 	EntitiesSince time.Time `json:"entities_since"`
 }
@@ -113,7 +116,7 @@ func openStore(dir string, retention time.Duration, log *slog.Logger) (*store, e
 	if err != nil {
 		return nil, err
 	}
-	st := &store{db: db, position: position{Next: map[int32]int64{}}}
+	st := &store{db: db, position: position{Next: map[int32]int64{}, Proofs: map[int32]client.Proof{}}}
 	st.keep.Store(int64(retention))
 	state, err := db.Get(keyState)
 	if state != nil {

@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"weir/topology/client"
 	"weir/topology/event"
 	"weir/views/sink"
 )
@@ -20,9 +21,9 @@ type Position struct {
 	Topic     string
 	Partition int32
 	TopicID   string
-	Next      int64     // all records before this offset are stored
-	LastAt    int64     // the timestamp of the record before it, in Unix milliseconds; 0 if unknown
-	SeenAt    time.Time // no tombstone that is older than this is unread
+	Next      int64        // all records before this offset are stored
+	Proof     client.Proof // of the last record that was read; earlier versions didn't store it
+	SeenAt    time.Time    // no tombstone that is older than this is unread
 
 	// IsFilling is set while the partition is read from its start, until Next has reached its end and the origins from
 	// before the version FillSince are deleted.

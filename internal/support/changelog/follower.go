@@ -50,10 +50,14 @@ type Follower struct {
 	// Positions has one position for each partition, from the first check on. They include the records in the batch.
 	Positions []*Position
 
-	cfg      Config
-	to       Destination
-	consumer *kgo.Client
-	supplied string // a topic whose records the caller passes to Take
+	cfg        Config
+	to         Destination
+	consumer   *kgo.Client
+	continuity *client.Continuity
+	supplied   string // a topic whose records the caller passes to Take
+
+	// verifyProof is that of continuity, except in tests without a broker.
+	verifyProof func(ctx context.Context, p client.Proof, topic string, partition int32) error
 
 	checkedAt, storedAt time.Time
 	storeBy             time.Time // zero if there is nothing to store
@@ -63,7 +67,8 @@ type Follower struct {
 
 // New returns a follower that continues from the stored positions. It doesn't connect until it is used.
 func New(cfg Config, to Destination, stored []*Position) *Follower {
-	return &Follower{Positions: stored, cfg: cfg, to: to}
+	continuity := client.NewContinuity(cfg.Kafka)
+	return &Follower{Positions: stored, cfg: cfg, to: to, continuity: continuity, verifyProof: continuity.Verify}
 }
 
 // Run follows continuously, until ctx ends or something fails. It calls Store when a batch is due, and after every

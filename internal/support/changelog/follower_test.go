@@ -74,7 +74,9 @@ func TestAPartitionIsRereadOnlyIfItCannotContinue(t *testing.T) {
 			is := sink.Partition{TopicID: c.id, Start: c.start, End: c.end, Tombstones: day}
 			m := &memory{list: func(context.Context) ([]sink.Partition, error) { return []sink.Partition{is}, nil }}
 			p := &Position{Partition: sink.Partition{TopicID: "a"}, Next: 100, SeenAt: time.Now().Add(-c.down)}
-			err := New(Config{Gaps: gaps}, m, []*Position{p}).Check(t.Context())
+			f := New(Config{Gaps: gaps}, m, []*Position{p})
+			f.verifyProof = func(context.Context, client.Proof, string, int32) error { return nil }
+			err := f.Check(t.Context())
 			rereads, next := slices.Contains(c.rereads, gaps), max(100, c.start)
 			if rereads {
 				next = c.start
@@ -142,7 +144,8 @@ func TestFollowingThroughRestartsARestoreAndANewTopic(t *testing.T) {
 	expect := func(when string, meanwhile func(), want error, keys string, reasons ...string) {
 		t.Helper()
 		m, err := o.follow(meanwhile)
-		if !errors.Is(err, want) || strings.Join(m.stored, " ") != keys || !slices.Equal(m.reasons, reasons) {
+		if !errors.Is(err, want) || strings.Join(m.stored, " ") != keys ||
+			!slices.EqualFunc(m.reasons, reasons, strings.HasPrefix) {
 			t.Fatalf("%s: stored %q, with the reasons %q and the error %v", when, m.stored, m.reasons, err)
 		}
 	}
@@ -152,8 +155,8 @@ func TestFollowingThroughRestartsARestoreAndANewTopic(t *testing.T) {
 	expect("after a restart", nil, errEnough, "d")
 
 	o.put("e")
-	o.positions[0].LastAt++
-	expect("after a restore that kept the topic's id", nil, ErrChanged, "", Truncated)
+	o.positions[0].Proof = client.ProofOf(&kgo.Record{Offset: o.positions[0].Next - 1, Timestamp: time.Unix(1, 0)})
+	expect("after a restore that kept the topic's id", nil, errEnough, "a b c d e", client.ErrHistoryLost.Error())
 
 	o.positions = nil
 	expect("when the topic is deleted", func() {

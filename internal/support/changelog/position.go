@@ -3,14 +3,17 @@ package changelog
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
+	"strings"
 	"time"
 
+	"weir/topology/client"
 	"weir/views/sink"
 )
 
-// Truncated is the reason for reading a partition again that no longer has the records that were stored.
-const Truncated = "the topic was truncated, or restored from a backup"
+// IsTruncation reports whether a partition is read again because it no longer has the records that were stored.
+func IsTruncation(why string) bool { return strings.HasPrefix(why, client.ErrHistoryLost.Error()) }
 
 // minTombstones is the shortest delete.retention.ms that is taken into account. Stores save an idle position only about
 // once a minute, so with less, every restart would look like a long absence.
@@ -19,9 +22,9 @@ const minTombstones = 150 * time.Second
 // Position is a store's progress in one partition. The store of facts saves it as JSON.
 type Position struct {
 	sink.Partition
-	Next   int64     // the offset to read next
-	SeenAt time.Time // no tombstone that is older than this is unread
-	LastAt int64     `json:"-"` // the timestamp of the record before Next, in Unix milliseconds; 0 if unknown
+	Next   int64        // the offset to read next
+	SeenAt time.Time    // no tombstone that is older than this is unread
+	Proof  client.Proof // of the last record that was read; earlier versions didn't store it
 }
 
 // Find returns the position in a partition, or nil.
@@ -68,7 +71,7 @@ func (g Gaps) skip(p *Position, to int64, now time.Time) (why string) {
 		why = AssumeGaps.whyLost(p, sink.Partition{TopicID: p.TopicID, End: to, Tombstones: p.Tombstones}, now)
 	}
 	if why == "" {
-		p.Next, p.LastAt = to, 0
+		p.Next = to
 	}
 	return why
 }
@@ -77,6 +80,9 @@ func (g Gaps) skip(p *Position, to int64, now time.Time) (why string) {
 // partitions that are new or can't continue. A later one returns ErrChanged for them.
 func (f *Follower) Check(ctx context.Context) error {
 	now, isFirst := time.Now().Round(0), f.checkedAt.IsZero() // the monotonic clock stops while the machine sleeps
+	if !f.IsConnected() {
+		defer f.continuity.Close()
+	}
 	partitions, err := f.to.Partitions(ctx)
 	if err != nil {
 		return err
@@ -114,6 +120,13 @@ func (f *Follower) match(ctx context.Context, is sink.Partition, now time.Time) 
 	} else {
 		why = f.cfg.Gaps.whyLost(p, is, now)
 	}
+	if !isNew && why == "" {
+		if err := f.verify(ctx, p, is); errors.Is(err, client.ErrHistoryLost) {
+			why = err.Error()
+		} else if err != nil {
+			return nil, err
+		}
+	}
 	if p.Partition = is; !isNew && why == "" && p.Next < is.Start {
 		why = f.cfg.Gaps.skip(p, is.Start, now)
 		f.Disconnect()
@@ -131,6 +144,22 @@ func (f *Follower) match(ctx context.Context, is sink.Partition, now time.Time) 
 		p.SeenAt = now
 	}
 	return p, nil
+}
+
+// verify checks a position's proof against the partition. A position without one gets the best that its age allows.
+func (f *Follower) verify(ctx context.Context, p *Position, is sink.Partition) error {
+	if p.Proof == (client.Proof{}) {
+		p.Proof = client.ProofByTime(p.Next-1, cmp.Or(p.SeenAt, time.Now()))
+	}
+	isInProcess := f.cfg.Kafka.Dial != nil // such a broker can't change its log while we run
+	if p.Proof.Offset() < is.Start || isInProcess && !f.checkedAt.IsZero() {
+		return nil
+	}
+	err := f.verifyProof(ctx, p.Proof, is.Topic, is.Partition)
+	if err == nil || errors.Is(err, client.ErrHistoryLost) {
+		return err
+	}
+	return &FetchError{is.Topic, err}
 }
 
 // lose restarts a partition while it is being followed. That ends the follower, because the batch may have some of the

@@ -60,12 +60,12 @@ func (f *Follower) poll(ctx context.Context, wait time.Duration) (kgo.Fetches, e
 		defer cancel()
 		waiting = timed
 	}
+	f.continuity.BeforePoll()
 	fetches := f.consumer.PollFetches(waiting)
 	return fetches, ctx.Err()
 }
 
-// connect opens the consumer unless it is open. It starts at the last stored record, whose timestamp shows whether the
-// log is still the same.
+// connect opens the consumer unless it is open.
 func (f *Follower) connect() (err error) {
 	if f.consumer != nil {
 		return nil
@@ -78,14 +78,11 @@ func (f *Follower) connect() (err error) {
 		if from[p.Topic] == nil {
 			from[p.Topic] = map[int32]kgo.Offset{}
 		}
-		offset := p.Next
-		if p.LastAt != 0 && p.Next > p.Start {
-			offset--
-		}
-		from[p.Topic][p.Partition.Partition] = kgo.NewOffset().At(offset)
+		from[p.Topic][p.Partition.Partition] = kgo.NewOffset().At(p.Next)
 	}
 	f.consumer, err = f.cfg.Kafka.Client(append([]kgo.Opt{kgo.ConsumePartitions(from), kgo.KeepControlRecords(),
-		kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.ConsumeResetOffset(kgo.NoResetOffset())}, f.cfg.Fetch...)...)
+		kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.ConsumeResetOffset(kgo.NoResetOffset()),
+		f.continuity.Option()}, f.cfg.Fetch...)...)
 	return err
 }
 
@@ -94,6 +91,7 @@ func (f *Follower) IsConnected() bool { return f.consumer != nil }
 
 // Disconnect closes the consumer, and drops what it has fetched ahead. The next read connects again.
 func (f *Follower) Disconnect() {
+	f.continuity.Close()
 	if f.consumer != nil {
 		f.consumer.Close()
 		f.consumer = nil
@@ -109,6 +107,9 @@ func (f *Follower) Supply(topic string) {
 
 // takeFetches takes the fetched records, and then handles the errors that came with them.
 func (f *Follower) takeFetches(ctx context.Context, fetches kgo.Fetches) error {
+	if err := f.checkContinuity(ctx, fetches); err != nil {
+		return err
+	}
 	if err := f.Take(ctx, fetches.RecordsAll()); err != nil {
 		return err
 	}
@@ -116,7 +117,7 @@ func (f *Follower) takeFetches(ctx context.Context, fetches kgo.Fetches) error {
 		switch {
 		case e.Topic == "": // the poll's timeout
 		case errors.As(e.Err, new(*kgo.ErrDataLoss)):
-			return f.lose(ctx, Find(f.Positions, e.Topic, e.Partition), Truncated)
+			return f.lose(ctx, Find(f.Positions, e.Topic, e.Partition), client.ErrHistoryLost.Error())
 		case errors.Is(e.Err, kerr.OffsetOutOfRange) || client.TopicGone(e.Err):
 			f.Disconnect()
 			retry.Pause(ctx, pollPause)
@@ -128,31 +129,54 @@ func (f *Follower) takeFetches(ctx context.Context, fetches kgo.Fetches) error {
 	return nil
 }
 
+// checkContinuity makes sure that the fetched records come from the log that the positions were reached in.
+func (f *Follower) checkContinuity(ctx context.Context, fetches kgo.Fetches) (err error) {
+	fetches.EachPartition(func(fetched kgo.FetchTopicPartition) {
+		if err != nil || len(fetched.Records) == 0 {
+			return
+		}
+		p := Find(f.Positions, fetched.Topic, fetched.Partition)
+		if failure := f.continuity.Check(ctx, p.Proof, fetched.Records[0]); errors.Is(failure, client.ErrHistoryLost) {
+			err = f.lose(ctx, p, failure.Error())
+		} else if failure != nil {
+			err = &FetchError{p.Topic, failure}
+		}
+	})
+	return err
+}
+
 // Take adds records to the batch, and stores the batch whenever it is full. The records must follow their partitions'
 // positions, and include the markers of transactions.
 func (f *Follower) Take(ctx context.Context, records iter.Seq[*kgo.Record]) error {
 	var p *Position
+	var last *kgo.Record // of p; only the last of a run of records needs a proof
+	prove := func() {
+		if last != nil {
+			p.Proof, last = client.ProofOf(last), nil
+		}
+	}
+	defer prove()
+
 	now, hasMoved := time.Now().Round(0), false
 	for r := range records {
 		if p == nil || p.Partition.Partition != r.Partition || p.Topic != r.Topic {
+			prove()
 			p = Find(f.Positions, r.Topic, r.Partition)
 		}
-		if r.Offset == p.Next-1 && r.Timestamp.UnixMilli() == p.LastAt { // the last stored record; see connect
-			continue
-		}
 		if r.Offset < p.Next {
-			return f.lose(ctx, p, Truncated)
+			return f.lose(ctx, p, client.ErrHistoryLost.Error())
 		}
 		if r.Offset > p.Next {
 			if why := f.cfg.Gaps.skip(p, r.Offset, now); why != "" {
 				return f.lose(ctx, p, why)
 			}
 		}
-		p.Next, p.LastAt, hasMoved = r.Offset+1, r.Timestamp.UnixMilli(), true
+		p.Next, last, hasMoved = r.Offset+1, r, true
 		if r.Timestamp.After(p.SeenAt) && r.Timestamp.Before(now) {
 			p.SeenAt = r.Timestamp
 		}
 		if !r.Attrs.IsControl() && f.to.Add(r) {
+			prove()
 			if err := f.store(ctx); err != nil {
 				return err
 			}

@@ -57,7 +57,7 @@ func (f *follower) run(ctx context.Context) error {
 	var stored []*changelog.Position
 	for source, p := range f.writer.Positions {
 		if p.Partition = f.sourceOf(source); !f.exists(p) || p.Topic != "" && !p.IsGone {
-			stored = append(stored, &changelog.Position{Next: p.Next, SeenAt: p.SeenAt, LastAt: p.LastAt,
+			stored = append(stored, &changelog.Position{Next: p.Next, SeenAt: p.SeenAt, Proof: p.Proof,
 				Partition: sink.Partition{Topic: f.topic, Partition: p.Partition, TopicID: p.TopicID}})
 		}
 	}
@@ -114,7 +114,8 @@ func (f *follower) Partitions(ctx context.Context) ([]sink.Partition, error) {
 func (f *follower) Restart(ctx context.Context, at *changelog.Position, why string) error {
 	p := f.writer.Positions[f.sourceOf(at.Partition.Partition)]
 	var slow error
-	if p.IsFilling && why != changelog.Truncated && at.Start <= at.Next && at.Next <= at.End && !f.savedAt.IsZero() {
+	isInLog := at.Start <= at.Next && at.Next <= at.End && !changelog.IsTruncation(why)
+	if p.IsFilling && isInLog && !f.savedAt.IsZero() {
 		slow, why = errSlowFill, errSlowFill.Error()
 	}
 	if why != "" {
@@ -141,7 +142,7 @@ func (f *follower) Store(ctx context.Context) error {
 		source := f.sourceOf(at.Partition.Partition)
 		p, note := f.writer.Positions[source], b.notes[source]
 		hasMoved = hasMoved || p.Next != at.Next
-		p.Next, p.LastAt, p.SeenAt = at.Next, at.LastAt, at.SeenAt
+		p.Next, p.Proof, p.SeenAt = at.Next, at.Proof, at.SeenAt
 		p.KeptSince, p.TableSince = max(p.KeptSince, note.KeptSince), max(p.TableSince, note.TableSince)
 	}
 	if hasMoved || time.Since(f.savedAt) >= saveEvery {
@@ -191,6 +192,19 @@ func (f *follower) finishFills(ctx context.Context) error {
 	return f.save(ctx, nil)
 }
 
+// lowerEnds moves ends of the archive back if Kafka has lost records since they were listed, so that nobody waits for
+// those. It ignores errors, because it is called again.
+func (f *follower) lowerEnds(ctx context.Context, ends map[int32]kadm.ListedOffset) {
+	ctx, cancel := context.WithTimeout(ctx, kafkaTimeout)
+	defer cancel()
+	current, _ := f.admin.ListEndOffsets(ctx, f.archive)
+	for partition, end := range current[f.archive] {
+		if end.Err == nil && end.Offset < ends[partition].Offset {
+			ends[partition] = end
+		}
+	}
+}
+
 // awaitArchive waits until the group has reached the archive's current end. That includes open transactions, because
 // a committed record may be waiting behind one.
 func (f *follower) awaitArchive(ctx context.Context) error {
@@ -201,7 +215,13 @@ func (f *follower) awaitArchive(ctx context.Context) error {
 		return err
 	}
 	ends, err := f.admin.ListEndOffsets(ask, f.archive)
+	listedAt := time.Now()
 	for err = cmp.Or(err, ends.Error()); err == nil; {
+		if time.Since(listedAt) >= f.checkEvery {
+			listedAt = time.Now()
+			f.lowerEnds(ctx, ends[f.archive])
+		}
+
 		var stored database.Progress
 		if stored, err = f.db.Progress(ctx); err != nil {
 			break

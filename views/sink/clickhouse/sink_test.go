@@ -7,11 +7,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"weir/internal/dev/testkit/clickhousetest"
 	"weir/internal/dev/testkit/sinktest"
 	database "weir/internal/figures/clickhouse"
 	"weir/processors/orders"
 	"weir/topology"
+	"weir/topology/client"
 	"weir/views/sink"
 )
 
@@ -108,8 +111,10 @@ func TestTheGroupFollowsItsTopicsThroughOutagesAndRebuilds(t *testing.T) {
 
 	// Each case leaves a row whose deletion the sink will never read.
 	for when, spoil := range map[string]func(*database.Position){
-		"after a long absence":             func(p *database.Position) { p.SeenAt = placed.AddDate(0, 0, -2) },
-		"after a restore with the same id": func(p *database.Position) { p.LastAt++ },
+		"after a long absence": func(p *database.Position) { p.SeenAt = placed.AddDate(0, 0, -2) },
+		"after a restore with the same id": func(p *database.Position) {
+			p.Proof = client.ProofOf(&kgo.Record{Offset: p.Next - 1, Timestamp: time.Unix(1, 0)})
+		},
 	} {
 		stopFirst()
 		w, err := db.Claim(ctx, 0)

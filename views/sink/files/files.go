@@ -11,6 +11,7 @@
 //	undo.go        finds the rows that an undone import has left in the files
 //	temp.go        temporary folders
 //	lake.go        keeps the partitioned files up to date
+//	resume.go      decides where an update continues, and keeps a copy away from its original's files
 //	s3.go          the store for S3
 //	aws.go         endpoint, region and credentials for S3
 package files

@@ -42,6 +42,8 @@ type LakeConfig struct {
 	Every     time.Duration // time between updates
 	Logger    *slog.Logger
 	Registry  prometheus.Registerer
+	// PublicURL distinguishes a restored copy from its original, whose files it must not take.
+	PublicURL string
 }
 
 // Lake keeps Parquet files of all tables up to date, with one file per completed hour or day. A late change rewrites
@@ -52,7 +54,8 @@ type Lake struct {
 	cfg     LakeConfig
 	log     *slog.Logger
 	metrics *sink.MetricRows
-	scratch string // temporary folder of the current update
+	kafka   *kgo.Client // of the current update
+	scratch string      // temporary folder of the current update
 	at      *progress
 	last    []byte // contents of the progress file when it was last read or written
 
@@ -65,6 +68,8 @@ const progressFile = "_weir.json"
 type progress struct {
 	Partition string                    `json:"partition"`
 	Tables    map[string]*tableProgress `json:"tables"`
+	// PublicURL is the writer's serve.public_url. Earlier versions didn't store it.
+	PublicURL *string `json:"public_url,omitempty"`
 }
 
 type tableProgress struct {
@@ -88,6 +93,8 @@ type position struct {
 	Content string `json:"content"` // version of the row format; if it changes, all rows are rebuilt
 	Next    int64  `json:"next"`
 	Held    int64  `json:"held"`
+	// Proof is of the record before Next. Earlier versions didn't store it.
+	Proof client.Proof `json:"proof,omitzero"`
 }
 
 // lakeFormats holds the version of each table's row format. Increase a version to rebuild that table's rows.
@@ -163,6 +170,7 @@ func (l *Lake) update(ctx context.Context, now time.Time) (err error) {
 		return err
 	}
 	defer cl.Close()
+	l.kafka = cl
 	adm := kadm.NewClient(cl)
 	if set := l.cfg.Metrics.Load(); l.metrics == nil || !l.metrics.IsOf(set) {
 		rows := sink.NewMetricRows(set)
@@ -249,15 +257,17 @@ func (l *Lake) table(
 	}
 	written, undos := 0, newUndoState(was.Imports)
 	for _, p := range partitions {
-		from, known := was.Positions[p.Partition]
-		if !known || from.TopicID != p.TopicID || from.Content != content || from.Next > p.End {
-			if known {
-				l.Refills.Inc()
-				l.log.Info("rereading table from the beginning", "topic", p.Topic, "partition", p.Partition)
-			}
-			from = position{Next: p.Start, Held: p.Start}
+		from, err := l.resume(ctx, was, p, content)
+		if err != nil {
+			return nil, err
 		}
-		to := position{TopicID: p.TopicID, Content: content, Next: p.End, Held: p.End}
+		// The proof is read before the rows, so that the next update notices a loss during this one.
+		to := position{TopicID: p.TopicID, Content: content, Next: p.End, Held: p.End, Proof: from.Proof}
+		if to.Proof.Offset() != p.End-1 {
+			if to.Proof, err = client.ReadProof(ctx, l.kafka, p.Topic, p.Partition, p.End-1); err != nil {
+				return nil, err
+			}
+		}
 		scanner.OnOrder = func(r *kgo.Record, row *table.Order) { undos.noteOrder(r, row, r.Offset >= from.Next) }
 		scanner.Reserved = func(r *kgo.Record) {
 			if undos.noteUndos(r); !erasing.Note(r) {
@@ -420,7 +430,7 @@ func (l *Lake) save(tables map[string]*tableProgress) error {
 		l.last = data
 		return errors.New("another weir instance is writing to the same folder; stop one of them")
 	}
-	next := &progress{Partition: l.at.Partition, Tables: maps.Clone(l.at.Tables)}
+	next := &progress{Partition: l.at.Partition, Tables: maps.Clone(l.at.Tables), PublicURL: &l.cfg.PublicURL}
 	maps.Copy(next.Tables, tables)
 	if data, err = json.Marshal(next); err == nil {
 		err = l.temporary(func(file *os.File) error {

@@ -143,7 +143,8 @@ func (f *follower) resumable() (stored []*changelog.Position) {
 	for _, is := range f.known {
 		if p := f.positions[topicPartition{is.Topic, is.Partition}]; p != nil && p.Content == f.contentOf(is.Topic) {
 			is.TopicID = p.TopicID
-			stored = append(stored, &changelog.Position{Partition: is, Next: p.Next, SeenAt: p.SeenAt})
+			stored = append(stored, &changelog.Position{Partition: is, Next: p.Next, SeenAt: p.SeenAt,
+				Proof: p.proof()})
 		}
 	}
 	return stored
@@ -167,6 +168,11 @@ func (f *follower) Partitions(ctx context.Context) ([]sink.Partition, error) {
 		return nil, changelog.ErrChanged
 	}
 	f.known = current
+	for _, is := range current { // a reread must not wait for an end that Kafka has lost since
+		if p := f.positions[topicPartition{is.Topic, is.Partition}]; p != nil {
+			p.RefillTo = min(p.RefillTo, is.End)
+		}
+	}
 	return current, nil
 }
 
@@ -176,14 +182,14 @@ func (f *follower) Restart(ctx context.Context, p *changelog.Position, why strin
 	next, _ := sink.Continue(nil, p.Partition, f.contentOf(p.Topic), time.Now())
 	if was := f.positions[at]; was != nil {
 		if why == "" {
-			_, why = sink.Continue(was, p.Partition, next.Content, time.Now())
+			_, why = sink.Continue(&was.Position, p.Partition, next.Content, time.Now())
 		}
 		next.Generation, next.Refilling, next.RefillTo = was.Generation+1, true, p.End
 		f.health.Refills.Inc()
 		f.log.Warn("rereading table from the beginning; keeping its rows meanwhile", "topic", p.Topic, "partition",
 			at.partition, "reason", why)
 	}
-	f.positions[at] = &next
+	f.positions[at] = &position{Position: next}
 	return begin(ctx, f.conn, next)
 }
 
@@ -209,7 +215,7 @@ func (f *follower) Store(ctx context.Context) error {
 	for _, p := range f.reader.Positions {
 		at := topicPartition{p.Topic, p.Partition.Partition}
 		if from := f.positions[at].Next; from != p.Next || savesAll {
-			steps = append(steps, step{at, from, p.Next, p.SeenAt})
+			steps = append(steps, step{at, from, p.Next, p.SeenAt, p.Proof})
 		}
 	}
 	f.health.Lag.Set(float64(f.reader.Lag()))

@@ -9,6 +9,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"weir/topology/client"
 	"weir/views/sink"
 )
 
@@ -18,19 +19,34 @@ type topicPartition struct {
 }
 
 // positions holds the sink's progress in each partition.
-type positions map[topicPartition]*sink.Position
+type positions map[topicPartition]*position
+
+// position is a row of weir_positions.
+type position struct {
+	sink.Position
+	Proof string // a client.Proof as text; empty if an earlier version wrote the row
+}
+
+// proof returns the position's proof. It ignores one that an earlier version has left behind when it went on or started
+// over, and one that is unreadable.
+func (p *position) proof() (proof client.Proof) {
+	if proof.UnmarshalText([]byte(p.Proof)) != nil || proof.Offset() != p.Next-1 {
+		return client.Proof{}
+	}
+	return proof
+}
 
 // load reads the stored positions. A position for an unexpected topic means that the schema belongs to another
 // installation.
 func load(ctx context.Context, conn *pgx.Conn, topics []string) (positions, error) {
 	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
 	defer cancel()
-	rows, err := conn.Query(ctx, `SELECT topic, partition, topic_id, content, next_offset, generation, refill_to, refilling, seen_at
-		FROM weir_positions`)
+	rows, err := conn.Query(ctx, `SELECT topic, partition, topic_id, content, next_offset, generation, refill_to,
+		refilling, seen_at, proof FROM weir_positions`)
 	if err != nil {
 		return nil, err
 	}
-	all, err := pgx.CollectRows(rows, pgx.RowToStructByPos[sink.Position])
+	all, err := pgx.CollectRows(rows, pgx.RowToStructByPos[position])
 	if err != nil {
 		return nil, err
 	}
@@ -54,22 +70,28 @@ type step struct {
 	topicPartition
 	from, to int64
 	seen     time.Time
+	proof    client.Proof
 }
 
 // move advances the stored offsets past the transaction's records. It fails if another writer has already advanced
 // them.
 func move(ctx context.Context, tx pgx.Tx, steps []step) error {
-	var topics []string
+	var topics, proofs []string
 	var partitions []int32
 	var from, to []int64
 	var seen []time.Time
 	for _, s := range steps {
 		topics, partitions = append(topics, s.topic), append(partitions, s.partition)
 		from, to, seen = append(from, s.from), append(to, s.to), append(seen, s.seen)
+		proof, _ := s.proof.MarshalText() // it never fails
+		proofs = append(proofs, string(proof))
 	}
-	tag, err := tx.Exec(ctx, `UPDATE weir_positions p SET next_offset = x.upto, seen_at = greatest(p.seen_at, x.seen)
-		FROM unnest($1::text[], $2::int[], $3::bigint[], $4::bigint[], $5::timestamptz[]) AS x (topic, partition, since, upto, seen)
-		WHERE p.topic = x.topic AND p.partition = x.partition AND p.next_offset = x.since`, topics, partitions, from, to, seen)
+	tag, err := tx.Exec(ctx, `UPDATE weir_positions p
+		SET next_offset = x.upto, seen_at = greatest(p.seen_at, x.seen), proof = x.proof
+		FROM unnest($1::text[], $2::int[], $3::bigint[], $4::bigint[], $5::timestamptz[], $6::text[])
+			AS x (topic, partition, since, upto, seen, proof)
+		WHERE p.topic = x.topic AND p.partition = x.partition AND p.next_offset = x.since`,
+		topics, partitions, from, to, seen, proofs)
 	if err == nil && tag.RowsAffected() != int64(len(steps)) {
 		err = errConcurrentWrite
 	}
@@ -81,7 +103,7 @@ func begin(ctx context.Context, conn *pgx.Conn, p sink.Position) error {
 	return withTimeout(ctx, writeTimeout, func(ctx context.Context) error {
 		_, err := conn.Exec(ctx, `INSERT INTO weir_positions VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9)
 			ON CONFLICT (topic, partition) DO UPDATE SET topic_id = $3, content = $4, next_offset = $5, generation = $6,
-			refilling = $7, refill_to = $8, seen_at = $9`,
+			refilling = $7, refill_to = $8, seen_at = $9, proof = ''`,
 			p.Topic, p.Partition, p.TopicID, p.Content, p.Next, p.Generation, p.Refilling, p.RefillTo, p.SeenAt)
 		return err
 	})

@@ -1,0 +1,2 @@
+-- +goose Up
+ALTER TABLE weir_positions ADD COLUMN proof text NOT NULL DEFAULT '';
