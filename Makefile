@@ -228,11 +228,12 @@ soak: optimized ## run `weir up` for SOAK (1h) and a month of orders; plot CPU, 
 	$(RUN_OPTIMIZED) ./internal/dev/soak -for $(SOAK) $(ARGS) bin/weir $(BESIDE)
 
 .PHONY: crash
-crash: ## kill and freeze instances and brokers of Apache Kafka, and the embedded broker; read a database through Debezium
+crash: ## kill and freeze instances and brokers of Apache Kafka, and the embedded broker; put Kafka back to a snapshot; read a database through Debezium
 	WEIR_TEST_KILLS=$(KILLS) $(GO) test -count=1 -timeout 30m -v -run 'TestKilledBroker' ./topology/broker
 	WEIR_TEST_REQUEST_SEEDS=200 $(GO) test -count=1 -timeout 30m -run 'TestNoRequestStops' ./topology/broker
 	WEIR_TEST_CUTS=$(CUTS) $(GO) test -count=1 -timeout 60m -v -run 'TestPowerCuts' ./internal/dev/testkit/played
 	WEIR_CRASH=1 .ci/kafka exec $(GO) test -count=1 -timeout 120m -v -run 'Kill|Crash|Disturb|Starvation|Debezium|Faults|Restarts|Standbys|RollingUpgrade' ./cmd/weir
+	WEIR_CRASH=1 $(GO) test -count=1 -timeout 30m -v -run 'SnapshotOfKafka' ./cmd/weir
 	WEIR_CRASH=1 $(GO) test -count=1 -timeout 60m -v -run 'UpgradeRepairsTheBooks' ./cmd/weir
 	WEIR_CRASH=1 $(GO) test -count=1 -timeout 10m -v -run 'Keycloak' ./views/signin
 	$(SCENARIOS) $(GO) test -count=1 -timeout 30m -v -run Scenarios ./internal/dev/testkit/played

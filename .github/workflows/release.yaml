@@ -11,8 +11,20 @@ jobs:
   test:
     uses: ./.github/workflows/ci.yaml
 
+  crash:
+    runs-on: ubuntu-latest
+    container: golang:1.26 # .ci/run installs Debian's packages
+    timeout-minutes: 300
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0 # the tests of upgrades build earlier releases
+          persist-credentials: false
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: .ci/run crash # make crash
+
   publish:
-    needs: test
+    needs: [test, crash]
     runs-on: ubuntu-latest
     timeout-minutes: 120
     permissions:

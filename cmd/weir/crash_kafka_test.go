@@ -91,11 +91,17 @@ func (c *kafkaCluster) start(i int) (listening func()) {
 	n.cmd = kafkatest.Command(c.t, "run")
 	n.cmd.Env = append(os.Environ(), "KAFKA_DATA="+n.data, fmt.Sprint("KAFKA_PORT=", n.port),
 		fmt.Sprint("KAFKA_ADVERTISED=", n.link.port()), "KAFKA_QUORUM="+c.quorum, fmt.Sprint("KAFKA_NODE=", i+1))
+	return n.launch(c.t)
+}
+
+// launch starts the node's command; the function that it returns waits until it listens.
+func (n *kafkaNode) launch(t *testing.T) (listening func()) {
+	t.Helper()
 	n.cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // the script and Java go together
 	n.cmd.Stderr = os.Stderr
 	in, err := n.cmd.StdinPipe()
 	if err != nil {
-		c.t.Fatal(err)
+		t.Fatal(err)
 	}
 	n.life = in
 	out, err := n.cmd.StdoutPipe()
@@ -103,12 +109,12 @@ func (c *kafkaCluster) start(i int) (listening func()) {
 		err = n.cmd.Start()
 	}
 	if err != nil {
-		c.t.Fatal(err)
+		t.Fatal(err)
 	}
 	return func() {
-		c.t.Helper()
+		t.Helper()
 		if _, err := bufio.NewReader(out).ReadString('\n'); err != nil {
-			c.t.Fatalf("Kafka's node %d does not start: %v", i+1, err)
+			t.Fatalf("Kafka's node on port %d does not start: %v", n.port, err)
 		}
 	}
 }
