@@ -188,7 +188,7 @@ func TestSubscriptionsAtOnceGetAsManyAsInTurn(t *testing.T) {
 				withBudget(t, 8<<20)
 				inSite(t, func(t *testing.T, s *site) {
 					large := strings.Repeat("x", size)
-					requests := s.many(20, func(p *stub) { p.body, p.cost = large, 10*time.Millisecond })
+					requests := s.many(20, func(p *stub) { p.body = large })
 					c := s.followAs("ann")
 					for _, request := range requests {
 						must(t, c.Follow(request))
@@ -199,7 +199,9 @@ func TestSubscriptionsAtOnceGetAsManyAsInTurn(t *testing.T) {
 					if statuses[http.StatusOK]+statuses[http.StatusTooManyRequests] != 20 || c.Err() != nil {
 						t.Errorf("the subscriptions have the statuses %v: %v", statuses, c.Err())
 					}
-					answered = append(answered, statuses[http.StatusOK])
+					// A later refresh may find no room for a moment, which keeps the body but changes the status.
+					hasNoBody := func(request string) bool { return c.State(request).Body() != large }
+					answered = append(answered, len(slices.DeleteFunc(requests, hasNoBody)))
 				})
 			})
 		}
