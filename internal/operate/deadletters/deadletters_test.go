@@ -19,7 +19,7 @@ func TestADeadLetterIsReadableIfAnyOfItsEventsCounts(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	check := wouldBeTaken(&configs.Input{Topic: "rows", Parser: parser, Rekeyed: true})
+	check := wouldBeTaken(&configs.Input{Topic: "rows", Parser: parser, Rekeyed: true}, nil)
 	for record, want := range map[string]func(error) bool{
 		`{"id":"o-1","state":"paid","at":1769850940}`:      func(err error) bool { return err == nil },
 		`{"id":"o-1","state":"cancelled","at":1769850940}`: func(err error) bool { return err == nil },
