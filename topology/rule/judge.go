@@ -106,7 +106,7 @@ func (j *judging) over(r *orderRule, kind event.Type, sum, most int64, text stri
 	switch {
 	case sum <= most || o.Currency == "",
 		kind == event.PaymentCaptured && !o.HasTotal(false),
-		kind == event.PaymentRefunded && paidElsewhere(o):
+		kind == event.PaymentRefunded && !isCapturedKnown(o):
 		return
 	}
 	limit := most + r.tolerance.of(most, o.Currency)

@@ -234,7 +234,24 @@ func TestRefundsOverCaptures(t *testing.T) {
 		{"more", life(capture1("12:01", 2000, "p1"), refund("13:00", 1500, "p1"), refund("13:01", 501, "p2")), 0,
 			"payment:p2 at 13:01: [refunded > captured: 20.01 EUR > 20.00 EUR, 2 events]"},
 		{"captured in another currency", life(entry(event.PaymentCaptured, "12:01", 2300, "USD", "p1"), refund("13:00", 2000, "p1")), 0, ""},
+		{"captured without an amount", life(captureWithoutAmount("12:01"), refund("13:00", 2000, "p1")), 0, ""},
 		{"nothing was captured", life(refund("13:00", 1, "p1")), 0, "payment:p1 at 13:00: [refunded > captured: 0.01 EUR > 0.00 EUR, 1 events]"},
+	})
+}
+
+// captureWithoutAmount returns the entry of an event that only says that its order was paid.
+func captureWithoutAmount(clock string) *table.Entry {
+	e := capture1(clock, 0, "p1")
+	e.NoAmount = true
+	return e
+}
+
+func TestAnOrderThatWasPaidWithoutAnAmountIsNotUnpaid(t *testing.T) {
+	shipped := happens(event.ShipmentDispatched, "13:00", "s1")
+	checkHitTimes(t, ruleWith(t, "expect: {event: paid, within: 1h, after: dispatched}"), []orderCase{
+		{"paid without an amount", life(captureWithoutAmount("12:01"), shipped), ""},
+		{"that capture failed", withUndone(life(shipped), captureWithoutAmount("12:01")), "14:00"},
+		{"nothing was paid", life(shipped), "14:00"},
 	})
 }
 

@@ -236,13 +236,13 @@ func (m *milestone) stream() Streams {
 }
 
 // at is when it happened, 0 if it has not. known is false where that cannot be told: no one knows when an order
-// is paid that has no total, or whose money came in another currency.
+// is paid that has no total, or whose money came in another currency or without an amount.
 func (m *milestone) at(o *table.Order) (at event.UnixMilli, known bool) {
 	switch m.name {
 	case "created":
 		return event.UnixMilli(o.CreatedAtMs), true
 	case "paid":
-		return event.UnixMilli(o.PaidAtMs), o.PaidAtMs != 0 || o.HasTotal(false) && !paidElsewhere(o)
+		return event.UnixMilli(o.PaidAtMs), o.PaidAtMs != 0 || o.HasTotal(false) && isCapturedKnown(o)
 	case "dispatched":
 		if m.isAwaited {
 			shipped, isDue := o.ShippedAtMs()
@@ -324,6 +324,13 @@ func refundedAt(o *table.Order) (at event.UnixMilli, known bool) {
 		}
 	}
 	return 0, isCertain
+}
+
+// isCapturedKnown reports whether CapturedMinor is all that has been captured. It lacks captures in another currency,
+// and those without an amount, such as an event that only says "order paid".
+func isCapturedKnown(o *table.Order) bool {
+	lacksAmount := func(e *table.Entry) bool { return counts(e, event.PaymentCaptured) && e.NoAmount && !e.Summary }
+	return !paidElsewhere(o) && !slices.ContainsFunc(o.Entries, lacksAmount)
 }
 
 // paidElsewhere reports whether money was captured in another currency than the order's. Without a rate no one knows how
