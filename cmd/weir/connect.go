@@ -15,12 +15,14 @@ import (
 	"weir/internal/app/env"
 	"weir/internal/files/connect"
 	"weir/internal/files/replay"
+	"weir/internal/operate/deadletters"
 	"weir/internal/shops/ingest"
 	"weir/topology/event"
 	"weir/topology/event/infer"
 	"weir/topology/metric"
 	"weir/topology/rule"
 	"weir/topology/spelling"
+	"weir/views/deadletter"
 	"weir/views/imports"
 )
 
@@ -100,7 +102,7 @@ func (c *connection) run(ctx context.Context, topics, files []string) error {
 	if err := c.try(); err != nil {
 		return err
 	}
-	return c.save()
+	return c.save(ctx)
 }
 
 // readFiles finds mappings for the tables, and samples the first records of the other files. The mapping proposed for
@@ -177,7 +179,7 @@ func (c *connection) printFigures(f connect.SampleFigures) error {
 	return w.Flush()
 }
 
-func (c *connection) save() error {
+func (c *connection) save(ctx context.Context) error {
 	var text bytes.Buffer
 	if err := c.WriteWith(&text, c.Proposal.Sources, c.Proposal.Topics, c.Comments()); err != nil {
 		return err
@@ -193,7 +195,7 @@ func (c *connection) save() error {
 	if err := c.printQuestions(); err != nil {
 		return err
 	}
-	return c.printNext()
+	return c.printNext(ctx)
 }
 
 // minConfidence is the confidence below which a matched field is marked with a question mark.
@@ -224,7 +226,11 @@ func (c *connection) printSources() error {
 	return nil
 }
 
-// printShape prints the source of each event field, and the assumptions behind the mapping.
+// salesTypes are the event types that decide the orders and Sales.
+var salesTypes = []event.Type{event.OrderCreated, event.OrderCancelled, event.PaymentCaptured, event.PaymentRefunded}
+
+// printShape prints the source of each event field, the shop's names for the types that decide Sales, and the
+// assumptions behind the mapping.
 func (c *connection) printShape(name string, shape *infer.Shape) {
 	w := aligned(c.out)
 	if shape.Preset != "" {
@@ -241,6 +247,12 @@ func (c *connection) printShape(name string, shape *infer.Shape) {
 	}
 	for _, assumed := range shape.Assumed {
 		fmt.Fprintf(w, "assumed\t%s\n", env.Printable(assumed))
+	}
+	for _, t := range salesTypes {
+		isOther := func(name string) bool { return shape.Mapping.Types[name] != t.String() }
+		if names := slices.DeleteFunc(sortedNames(shape.Mapping.Types), isOther); len(names) > 0 && shape.Preset == "" {
+			printRow(w, t.String(), listed(names))
+		}
 	}
 	if len(shape.Unknown) > 0 {
 		printRow(w, "ignored types", listed(shape.Unknown))
@@ -315,7 +327,7 @@ If it is %[4]s, change "%[5]s: %[6]s" to "%[5]s: %[7]s".
 }
 
 // printNext prints the commands to run with the new configuration file.
-func (c *connection) printNext() error {
+func (c *connection) printNext(ctx context.Context) error {
 	config := ""
 	if c.write != "weir.yaml" {
 		config = " --config " + spelling.ShellWord(c.write)
@@ -341,7 +353,10 @@ To send them as live events instead, run:
   weir replay%[1]s %[2]s
 `, config, strings.Join(read, " "))
 	case c.isEmbedded:
-		next = fmt.Sprintf("Restart weir up to read the topics:\n  weir up%s\n", config)
+		next = fmt.Sprintf("To read the topics, restart weir up with its other flags as before:\n  weir up%s\n", config)
+	}
+	if len(c.files) == 0 {
+		next += c.replayStep(ctx, config)
 	}
 	sources, err := ingest.LoadSources(&c.Config)
 	if err != nil {
@@ -353,4 +368,46 @@ To send them as live events instead, run:
 	}
 	_, err = fmt.Fprintf(c.out, "\n%s", next)
 	return err
+}
+
+// replayStep returns the step that brings back the records that weir refused before it had their mapping, or "" if there
+// are none. That happens to a shop's own topic named orders, which weir reads in its own format by default.
+func (c *connection) replayStep(ctx context.Context, configFlag string) string {
+	refused, err := c.refusedSoFar(ctx)
+	if err != nil { // usual if weir has never run on this cluster
+		c.Logger.Debug("cannot read the dead letters", "error", err)
+		return ""
+	}
+	if refused.Total == 0 {
+		return ""
+	}
+	return fmt.Sprintf("weir has already refused %s of these topics, and won't read them again by itself. After the "+
+		"restart, run this until none is left:\n  weir dead-letters replay --reason %s --topic %s%s\n",
+		spelling.Count(refused.Total, "record"), strings.Join(sortedNames(refused.Reasons), ","),
+		strings.Join(c.mappedTopics(), ","), configFlag)
+}
+
+// refusedSoFar lists the waiting dead letters of the proposal's topics.
+func (c *connection) refusedSoFar(ctx context.Context) (*deadletter.Listing, error) {
+	ctx, cancel := context.WithTimeout(ctx, deadLettersWithin)
+	defer cancel()
+	adm, err := c.Admin(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer adm.Close()
+	letters, err := deadletters.Open(&c.Config, adm, c.Logger)
+	if err != nil {
+		return nil, err
+	}
+	return complete(ctx, letters, &deadletter.Filter{Topics: c.mappedTopics(), Replayed: "exclude"}, 1)
+}
+
+func (c *connection) mappedTopics() (topics []string) {
+	for _, look := range c.Looks {
+		if look.Omitted == nil {
+			topics = append(topics, look.Topic)
+		}
+	}
+	return topics
 }

@@ -43,8 +43,11 @@ func TestADeadLetterIsReplayedWithItsHeaders(t *testing.T) {
 	w.stop()
 	w = startUp(t, string(config), "--data", data)
 
-	code, out, errs = inProcess(t, "dead-letters", "replay", "--brokers", w.kafka, "--config", file,
-		"--reason", "missing_field")
+	const replay = "dead-letters replay --reason missing_field --topic orders --config"
+	if !strings.Contains(out, "already refused 1 record") || !strings.Contains(out, "weir "+replay) {
+		t.Errorf("weir connect doesn't say how to bring the refused record back: %s", out)
+	}
+	code, out, errs = inProcess(t, append(strings.Fields(replay), file, "--brokers", w.kafka)...)
 	if code != 0 || !strings.Contains(out, "replayed") {
 		t.Fatalf("weir dead-letters replay: %d: %s%s", code, out, errs)
 	}
