@@ -154,10 +154,12 @@ func valueAt(value []byte, path []step) []byte {
 	return value
 }
 
-// elementsOf returns the elements of a valid JSON array, and nil for any other value.
+// elementsOf returns the elements of a valid JSON array, or the values of an object that has its lines under their ids.
+// It returns nil for any other value.
 func elementsOf(array []byte) (elements [][]byte) {
 	if array = payload.Embedded(array); len(array) == 0 || array[0] != '[' {
-		return nil
+		envelope.EachMember(array, func(_, value []byte) { elements = append(elements, value) })
+		return elements
 	}
 	for i, done := jsonscan.First(array, 1, ']'); !done; {
 		end, _, _ := jsonscan.Value(array, i, 1)

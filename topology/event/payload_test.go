@@ -78,11 +78,16 @@ func TestEncodedPayloadsAreRedacted(t *testing.T) {
 	const data = `{"total":"1.50","email":"ann@example.com","note":"card 4242 4242 4242 4242"}`
 	p := mapped(t, placedOrder+"fields: {total: data.total, email: data.email}")
 	inBase64 := `{"specversion":"1.0","data_base64":"` + base64.StdEncoding.EncodeToString([]byte(data)) + `"}`
-	for _, record := range []string{inBase64, strconv.Quote(inBase64), strconv.Quote(`{"data":` + data + `}`)} {
+	asBytes := `{"data":"` + base64.StdEncoding.EncodeToString([]byte(data)) + `"}`
+	for _, record := range []string{asBytes, strconv.Quote(asBytes), inBase64, strconv.Quote(inBase64),
+		strconv.Quote(`{"data":` + data + `}`)} {
 		stored := p.Redact([]byte(record))
 		plain, err := p.Decode(stored)
 		if err != nil || strings.Contains(string(plain), "ann@") || strings.Contains(string(plain), "4242 4242") {
 			t.Errorf("%s is stored as %s, %v", record, plain, err)
+		}
+		if strings.Contains(string(stored), "eyJ") {
+			t.Errorf("%s is still encoded, so erasure wouldn't find it", stored)
 		}
 		before, err := p.Parse([]byte(record), 0)
 		if err != nil {
@@ -92,5 +97,13 @@ func TestEncodedPayloadsAreRedacted(t *testing.T) {
 		if err != nil || after.AmountMinor != 150 || after.EmailHash == "" || after.EmailHash != before.EmailHash {
 			t.Errorf("%s: got %+v, %v; want %+v", record, after, err, before)
 		}
+	}
+}
+
+func TestATokenInBase64StaysAsItIs(t *testing.T) {
+	record := `{"session":"` + base64.StdEncoding.EncodeToString([]byte(`{"id":7}`)) + `"}`
+	p := mapped(t, placedOrder+"fields: {client.session_id: session}")
+	if stored := p.Redact([]byte(record)); string(stored) != record {
+		t.Errorf("%s is stored as %s", record, stored)
 	}
 }

@@ -82,6 +82,13 @@ func (p *Parser) mappedContent(m memberName) (c content, isMapped bool) {
 	return c, isMapped
 }
 
+// readsWhole reports whether a field takes a member's value as it is. In an envelope, only its own name matches.
+func (p *Parser) readsWhole(m memberName) bool {
+	_, isMapped := p.mappedContent(m)
+	_, isMappedInside := p.mappedContent(memberName{name: m.name})
+	return isMapped || isMappedInside || m.name == keyName || m.object == headersName
+}
+
 // contentAt returns what the mapping, or else the names, say about a member.
 func (p *Parser) contentAt(m memberName) content {
 	if c, ok := p.mappedContent(m); ok {
@@ -205,13 +212,18 @@ func (p *Parser) redactToken(token []byte, at memberName, h *hider, found *[]str
 	if hidden := h.hide(token, at); hidden != nil {
 		return hidden
 	}
+	if payload.IsBase64(token) && !p.readsWhole(at) { // neither masks nor erasure would find anything in base64
+		if inside := payload.Embedded(token); inside[0] != '"' {
+			return p.redactJSON(inside, at.name, h, found)
+		}
+	}
 	mayEmbed := h != nil && bytes.Contains(token, []byte(`\"`))
 	if !mayEmbed && !mayHaveCardNumberInJSON(token) {
 		return token
 	}
 	text, c, masked := string(unquoted(token)), p.contentAt(at), ""
 	isString, isValid := token[0] == '"', json.Valid(token)
-	if inside := payload.Embedded(token); isString && inside[0] != '"' {
+	if inside := payload.Embedded(token); isString && inside[0] != '"' && !payload.IsBase64(token) {
 		text, masked = string(inside), string(p.redactJSON(payload.DecodeData(inside), at.name, h, found))
 	} else if masked = maskCards(text, c, found); masked != text && isValid && !isString {
 		masked = cardMask

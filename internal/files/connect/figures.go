@@ -1,6 +1,7 @@
 package connect
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -26,6 +27,7 @@ type SampleFigures struct {
 	Refunds   []string `json:"refunds" doc:"in each currency"`
 	Sales     []string `json:"sales" doc:"after refunds, in each currency"`
 
+	unplaced     int // orders that have events, but none that places them
 	withoutTotal int // placed orders
 	captured     int // placed orders with a total and a captured amount
 	mismatched   int // those whose captured amount or its currency differs from the total's
@@ -62,6 +64,7 @@ func (s *Supply) Figures() SampleFigures {
 // count notes what kind of order one is.
 func (f *SampleFigures) count(o *table.Order) {
 	if !o.IsPlaced() {
+		f.unplaced++
 		return
 	}
 	f.Orders++
@@ -113,6 +116,17 @@ func (s *Supply) Doubts(p *Proposal) []string {
 
 	f := s.Figures()
 	ask := func(format string, args ...any) { doubts = append(doubts, fmt.Sprintf(format, args...)) }
+	for _, doubt := range p.doubts {
+		ask("%s. %s", doubt.Question, s.atStake(doubt.Orders))
+	}
+	if p.lacksCurrency {
+		ask("the amounts have no currency, so weir reads them as USD. If they aren't, choose another (--currency)")
+	}
+	isPartial := func(l Look) bool { return len(l.Records) >= min(MaxSamples, sampledRecords) }
+	if f.Orders > 0 && f.unplaced > 0 && !slices.ContainsFunc(p.Looks, isPartial) {
+		ask("the figures lack %s that other events mention, but no record places. Unless those are older than the "+
+			"sample, add their topic, or map their type to order.created", spelling.Count(f.unplaced, "order"))
+	}
 	switch {
 	case len(s.orders) == 0:
 	case f.Orders == 0:
@@ -137,6 +151,18 @@ func (s *Supply) Doubts(p *Proposal) []string {
 			spelling.Count(f.captured, "paid order"))
 	}
 	return doubts
+}
+
+// atStake says how much of the sample's Sales comes from the orders with these ids.
+func (s *Supply) atStake(ids []string) string {
+	part := NewSupply()
+	for _, id := range ids {
+		if row := s.orders[id]; row != nil {
+			part.orders[id] = row
+		}
+	}
+	sales := cmp.Or(strings.Join(part.Figures().Sales, ", "), "none")
+	return "That concerns " + spelling.Count(len(ids), "order") + ", and " + sales + " of the sample's Sales"
 }
 
 // Misplaced returns a warning for each file whose records an earlier source would accept too. Unless a file is named
@@ -168,6 +194,8 @@ const moneyWords = "payment paid pay refund refunded charge charged credit credi
 // doubts returns the open questions about one topic or file, given how many of its events were refused.
 func (l *Look) doubts(refused int) (doubts []string) {
 	switch {
+	case len(l.Records) == 0 && l.err == nil, l.Omitted != nil && l.isAsked && !errors.Is(l.Omitted, ErrSameKind):
+		return nil
 	case errors.Is(l.Omitted, ErrSameKind):
 		return []string{"the records are left out of these figures, because an earlier file has the same kind of " +
 			"events. Name each file after its topic, as in payment-refunded.ndjson, or export the topics with kcat -J"}

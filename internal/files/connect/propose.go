@@ -70,6 +70,8 @@ type Look struct {
 	Provider string       // name of the provider, if the records are webhooks
 	Shape    *infer.Shape // nil for webhooks
 	Omitted  error        // why the samples were left out of the proposal, or nil
+
+	isAsked bool // the proposal's doubts already name records that are left out
 }
 
 // Source returns the source configuration for the samples' topic.
@@ -90,6 +92,9 @@ type Proposal struct {
 	Topics  map[string]string // topic names for the streams accounts, inventory and products
 	// Questions asks the user to confirm the units that had to be guessed because the samples were inconclusive.
 	Questions []UnitQuestion
+
+	doubts        []infer.Doubt // about the types of all topics
+	lacksCurrency bool          // some amounts are read in the default currency, without any evidence
 }
 
 // IsEmpty reports whether none of the samples looks like shop events.
@@ -126,6 +131,7 @@ func Propose(cfg *configs.Config, samples []Samples, currency string) (*Proposal
 		needsCanonical = needsCanonical || s.Topic == ""
 		p.Looks = append(p.Looks, recognize(s, currency))
 	}
+	p.reconcile()
 	p.preferDedicatedSources()
 	if currency == "" {
 		p.shareCurrency()
@@ -157,6 +163,26 @@ func Propose(cfg *configs.Config, samples []Samples, currency string) (*Proposal
 		}
 	}
 	return p, p.findUnits(cfg)
+}
+
+// reconcile revises the mappings in the light of each other. Those that the user has chosen stay as they are.
+func (p *Proposal) reconcile() {
+	topics := make([]infer.Topic, len(p.Looks))
+	for i, look := range p.Looks {
+		topics[i] = infer.Topic{Shape: look.Shape, Err: look.Omitted}
+		if look.Mapping != nil || look.err != nil {
+			topics[i].Shape = nil
+		}
+	}
+	topics, p.doubts = infer.Reconcile(topics)
+	for i, t := range topics {
+		if look := &p.Looks[i]; t.Shape != nil {
+			if t.Shape != look.Shape {
+				checkQuantity(t.Shape)
+			}
+			look.Shape, look.Omitted, look.isAsked = t.Shape, t.Err, t.IsAsked
+		}
+	}
 }
 
 var topicName = regexp.MustCompile(`^[\w.-]{1,249}$`)
@@ -296,8 +322,7 @@ func (p *Proposal) shareCurrency() {
 			shape.Mapping.Defaults["currency"] = currency
 			shape.Assumed[i] = "amounts are in " + currency + ", like those of the other samples (--currency)"
 		case fields["total"]+fields["amount"] != "":
-			shape.Questions = append(shape.Questions, "the amounts have no currency, so weir reads them as "+
-				shape.Mapping.Defaults["currency"]+". If they aren't, choose another (--currency)")
+			p.lacksCurrency = true
 		}
 	}
 }

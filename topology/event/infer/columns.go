@@ -42,11 +42,12 @@ type table struct {
 	columns []*column
 	byPath  map[string]*column
 	records int
-	samples [][]byte // by index of the record
+	samples [][]byte        // by index of the record
+	keyed   map[string]bool // the lists that are objects with a member for each line
 }
 
 func newTable(samples [][]byte) *table {
-	t := &table{byPath: map[string]*column{}}
+	t := &table{byPath: map[string]*column{}, keyed: map[string]bool{}}
 	for _, sample := range samples {
 		record := sample
 		if envelope.Begins(record) {
@@ -98,7 +99,8 @@ func (t *table) value(d *jsontext.Decoder, list string, steps []string) error {
 	if err != nil {
 		return err
 	}
-	if inside := payload.Embedded(value); value[0] == '"' && inside[0] != '"' { // as databases export JSON columns
+	isToken := payload.IsBase64(value) && !slices.Contains(wrappers, spelling.Fold(steps[len(steps)-1]))
+	if inside := payload.Embedded(value); value[0] == '"' && inside[0] != '"' && !isToken { // such as a JSON column
 		return t.value(decoderOf(inside), list, steps)
 	}
 	t.add(list, steps, string(value))
@@ -115,6 +117,12 @@ func (t *table) objectOrMoney(d *jsontext.Decoder, list string, steps []string) 
 	if err != nil {
 		return err
 	}
+	if path, ok := pathOf(steps); ok && list == "" {
+		if lines := linesByID(path, object); lines != nil {
+			t.keyed[path] = true
+			return t.array(decoderOf(lines), list, steps)
+		}
+	}
 	amount := payload.Amount(object)
 	if amount == nil {
 		return t.object(decoderOf(object), list, steps)
@@ -127,6 +135,24 @@ func (t *table) objectOrMoney(d *jsontext.Decoder, list string, steps []string) 
 	})
 	t.add(list, append(slices.Clip(steps), payload.AmountName), string(amount))
 	return nil
+}
+
+// linesByID returns the members of an object as an array, if they are line items under their ids. Otherwise it returns
+// nil.
+func linesByID(path string, object []byte) []byte {
+	name := spelling.Fold(path)
+	if !slices.ContainsFunc(lineLists, func(usual string) bool { return strings.HasSuffix(name, usual) }) {
+		return nil
+	}
+	var lines [][]byte
+	areLines := true
+	envelope.EachMember(object, func(id, line []byte) {
+		lines, areLines = append(lines, line), areLines && line[0] == '{' && bytes.ContainsAny(id, "0123456789")
+	})
+	if !areLines || len(lines) == 0 {
+		return nil
+	}
+	return slices.Concat([]byte("["), bytes.Join(lines, []byte(",")), []byte("]"))
 }
 
 // array collects columns from an array of objects. It descends at most two arrays deep, enough for an order's items or
@@ -200,6 +226,11 @@ func suffixesOf(steps []string) (names []string) {
 func (c *column) has(record int) bool {
 	_, found := slices.BinarySearch(c.in, record)
 	return found
+}
+
+// isAlwaysZero reports whether the column has values, and all of them are zero.
+func (c *column) isAlwaysZero() bool {
+	return len(c.values) > 0 && !slices.ContainsFunc(c.sortedValues(), isNonZero)
 }
 
 // sortedValues returns the column's distinct values as JSON.

@@ -15,6 +15,9 @@
 //	context.go    what the object around a field says about its meaning
 //	envelopes.go  CloudEvents, outbox tables, keys and headers
 //	outcomes.go   types that come from the topic's name, or from a status beside a vague type
+//	verdicts.go   words that contradict a name's verb, and words that aren't understood
+//	kinds.go      groups a topic's records by their type, with the orders that they are about
+//	reconcile.go  decides among all topics which records place orders and pay for them
 //	totals.go     chooses among amounts, and computes a missing total
 //	types.go      common names of event types
 //	states.go     status columns such as paymentOrderStatus

@@ -30,7 +30,7 @@ const (
 
 // roles lists the folded names of an envelope's fields, by role.
 var roles = namesOf(roleID + `: id eventid messageid uuid
-` + roleType + `: type eventtype eventname messagetype typeid
+` + roleType + `: type eventtype eventname messagetype typeid detailtype
 ` + roleTime + `: time timestamp eventtime createdat occurredat occurredon
 ` + roleSubject + `: aggregateid subject entityid streamid
 ` + roleAggregate + `: aggregatetype entitytype
@@ -53,6 +53,8 @@ func (t *table) markEnvelope() {
 				name = attribute
 			}
 			c.setRole(roleOf(name))
+		case len(c.steps) == 1 && (name == "region" || name == "account") && t.at("detail-type") != nil:
+			c.setRole(roleOther) // EventBridge says where in AWS the event was sent
 		case len(c.steps) == 1 && hasEnvelope:
 			c.setRole(roleOf(name))
 		}
@@ -66,7 +68,7 @@ func (t *table) hasEnvelope() bool {
 		name := spelling.Fold(c.last)
 		switch {
 		case c.list != "":
-		case len(c.steps) == 1 && (name == "specversion" || name == "aggregateid"):
+		case len(c.steps) == 1 && (name == "specversion" || name == "aggregateid" || name == "detailtype"):
 			return true
 		case len(c.steps) == 1:
 			hasType = hasType || roleOf(name) == roleType

@@ -24,6 +24,8 @@ type Shape struct {
 	Columns []Column // the paths found in the samples
 
 	Questions []string // guesses that decide the figures, which the user has to confirm
+
+	from *evidence // for Reconcile; nil for a preset
 }
 
 // Column is a path in the sample records that holds scalar values.
@@ -88,7 +90,7 @@ func From(samples [][]byte, name, currency string) (*Shape, error) {
 	if preset == "canonical" {
 		return ofPreset(preset, samples, currency), nil
 	}
-	shape, err := infer(samples, name, currency, true)
+	shape, err := inferTopic(samples, name, currency, nil)
 	if preset != "" && (err != nil || !missesMoney(preset, shape)) {
 		return ofPreset(preset, samples, currency), nil
 	}
@@ -107,11 +109,26 @@ func ofPreset(preset string, samples [][]byte, currency string) *Shape {
 // FromRecords is like From, but always proposes a mapping instead of a preset, so it reports all of its assumptions.
 // It is for a complete file, so it keeps to one event per record, with the ids that earlier imports gave them.
 func FromRecords(samples [][]byte, name, currency string) (*Shape, error) {
-	return infer(samples, name, currency, false)
+	g := &guess{table: newTable(samples), chosen: map[string]*column{}, currency: currency, name: name}
+	return g.infer()
 }
 
-func infer(samples [][]byte, name, currency string, isTopic bool) (*Shape, error) {
-	g := &guess{table: newTable(samples), chosen: map[string]*column{}, currency: currency, name: name, isTopic: isTopic}
+// inferTopic proposes a mapping for a topic. The decided types, by the value that names them, replace those that it
+// would find. The value "" stands for all records of a topic that has no such values.
+func inferTopic(samples [][]byte, name, currency string, decided map[string]event.Type) (*Shape, error) {
+	g := &guess{table: newTable(samples), chosen: map[string]*column{}, currency: currency, name: name, isTopic: true,
+		decided: decided}
+	shape, err := g.infer()
+	if err == nil && g.isUnclear {
+		err = errUnclear
+	}
+	g.isUnclear = err != nil
+	shape.from = &evidence{samples, name, currency, g.at(kafkaTime) != nil, g.findKinds()}
+	return shape, err
+}
+
+func (g *guess) infer() (*Shape, error) {
+	name := g.name
 	if g.isOutbox() {
 		g.table, g.ofOutbox = newTable(g.insertedRows()), true
 	}
@@ -125,6 +142,9 @@ func infer(samples [][]byte, name, currency string, isTopic bool) (*Shape, error
 	g.isTranslated = g.lacksCommonNames()
 	g.stream = g.detectStream(name)
 	g.topicType = typeOfTopic(name)
+	if g.isTopic {
+		g.topicType = cmp.Or(g.decided[""], heed(typeOfTopic(spaced(name)), name, ""))
+	}
 	if g.topicType != 0 {
 		g.stream = streamOf(g.topicType.Stream())
 	}
@@ -134,16 +154,18 @@ func infer(samples [][]byte, name, currency string, isTopic bool) (*Shape, error
 		return &g.shape, g.products()
 	case g.hasOnlyLines(name):
 		return &g.shape, ErrLines
-	case slices.Contains([]string{"order", "payment", "shipment"}, g.stream) && g.isRow():
+	case slices.Contains([]string{"order", "payment", "shipment"}, g.stream) && g.decided == nil && g.isRow():
 		return &g.shape, g.eventsOfRows()
 	}
 	isNamed := g.isShop
+	g.isShop = g.isShop || g.isTopic && g.hasOrderAndAmount()
 	g.types()
 	if g.isTopic && g.chosen["type"] != nil {
 		g.findOutcomes()
 		g.approvalsArePayments()
 		g.createdRefundsAreRefunds()
 		g.dropUselessType()
+		g.applyDecided()
 	}
 	if !isNamed && slices.Contains(g.shape.Streams(), "orders") {
 		g.shape.Stream = "orders"
@@ -191,6 +213,9 @@ type guess struct {
 	name      string     // of the topic or file
 	topicType event.Type // the type that this name gives to all records, or 0
 	outcomes  []outcome
+	states    map[string]event.Type // event type of each status value; nil unless the records are rows
+	decided   map[string]event.Type // see inferTopic
+	isUnclear bool                  // nothing says what the records are, so they can't be mapped
 
 	isTopic      bool // more records will follow, which the samples may not show
 	ofOutbox     bool // the records are changes to an outbox table
@@ -376,6 +401,11 @@ func (g *guess) ask(question string) {
 
 // types finds the column with the event type and maps its values. If there is none, all records get the same type.
 func (g *guess) types() {
+	if t := g.decided[""]; t != 0 {
+		g.shape.Mapping.Constants["type"], g.isShop = t.String(), true
+		g.assume("every record is read as " + t.String() + " because of what the other topics have (constants)")
+		return
+	}
 	best, sure := g.typeColumn()
 	if best == nil {
 		g.constantType()
@@ -420,6 +450,23 @@ func (g *guess) types() {
 	}
 	slices.Sort(g.shape.Unknown)
 	g.shape.Mapping.Types["*"] = "ignore"
+}
+
+// applyDecided gives the values of the type's column the types that Reconcile has decided on.
+func (g *guess) applyDecided() {
+	types := g.shape.Mapping.Types
+	if types == nil { // weir's own names
+		return
+	}
+	for _, value := range slices.Sorted(maps.Keys(g.decided)) {
+		g.shape.Unknown = slices.DeleteFunc(g.shape.Unknown, func(name string) bool { return name == value })
+		if t := g.decided[value]; t != 0 {
+			types[value] = t.String()
+		} else {
+			delete(types, value)
+			g.shape.Unknown = append(g.shape.Unknown, value)
+		}
+	}
 }
 
 // typeColumn returns the column with the event type, and its score. It returns nil if all records have the same type.
@@ -471,7 +518,8 @@ func (g *guess) namedTypes() *column {
 func (g *guess) paymentOutcome() *column {
 	for _, c := range g.columns {
 		isKnown := func(value string) bool {
-			return g.typeOfValue(c, textOf(value), g.stream) != 0 || hasAny(wordsOf(value), approvedWords)
+			return g.typeOfValue(c, textOf(value), g.stream) != 0 ||
+				hasAny(wordsOf(value), approvedWords+" "+contraryWords)
 		}
 		if g.isTopic && g.stream == "payment" && g.inMost(c) &&
 			(isSuccessFlag(c) || g.isState(c) && slices.ContainsFunc(c.sortedValues(), isKnown)) {
@@ -483,13 +531,15 @@ func (g *guess) paymentOutcome() *column {
 
 // constantType gives all records the type that the topic's name says, or else the usual one of their stream.
 func (g *guess) constantType() {
+	isContrary := g.isTopic && heed(event.OrderCreated, g.name, "") == 0
+	g.isUnclear = isContrary && g.topicType == 0 && (g.stream == "order" || g.stream == "payment")
 	if g.stream == "payment" && g.topicType != event.PaymentRefunded && isOfRefunds(g.name) {
 		g.shape.Mapping.Constants["type"] = event.PaymentRefunded.String()
 		g.ask("every record counts as money that went back. If some are only requests, or have failed, leave the " +
 			"topic out or map the field that says so (type)")
 		return
 	}
-	if g.topicType != 0 && !(g.stream == "payment" && hasAny(wordsOf(g.name), approvedWords)) {
+	if g.topicType != 0 && (isContrary || g.stream != "payment" || !hasAny(wordsOf(g.name), approvedWords)) {
 		g.shape.Mapping.Constants["type"] = g.topicType.String()
 		g.assume("every record is read as " + g.topicType.String() + " because of the name " + g.name + " (constants)")
 		return
@@ -641,6 +691,9 @@ func (g *guess) money() {
 	for _, field := range []string{"total", "amount"} {
 		c, sure := g.find(field, "")
 		price := slices.IndexFunc(g.columns, g.isUnitPrice)
+		if c != nil && field == "total" && g.isTopic && g.records > 1 && c.isAlwaysZero() {
+			c = nil // a later step fills it in
+		}
 		var computed *column
 		if c == nil && field == "total" && g.fields[field] && g.isTopic {
 			computed = g.computeTotal()
@@ -752,8 +805,11 @@ func (g *guess) lines() {
 	}
 	lists := g.lists()
 	slices.SortStableFunc(lists, func(a, b string) int { return strings.Count(a, every) - strings.Count(b, every) })
+	if placed := slices.IndexFunc(lists, g.isOfPlacedOrders); g.isTopic && placed > 0 {
+		lists = slices.Insert(lists, 0, lists[placed])
+	}
 	for _, list := range lists {
-		if g.shape.Mapping.Fields["items"] != "" || !g.isOfLines(list) {
+		if g.shape.Mapping.Fields["items"] != "" || !g.isOfLines(list) || g.keyed[list] {
 			continue
 		}
 		g.shape.Mapping.Fields["items"] = list
@@ -767,6 +823,14 @@ func (g *guess) lines() {
 	if g.shape.Mapping.Fields["items"] == "" {
 		g.ownLine()
 	}
+}
+
+// isOfPlacedOrders reports whether an array has the line items of the records that place an order.
+func (g *guess) isOfPlacedOrders(list string) bool {
+	placed := g.recordsOf(func(t event.Type) bool { return t == event.OrderCreated })
+	return g.isOfLines(list) && slices.ContainsFunc(g.columns, func(c *column) bool {
+		return c.list == list && slices.ContainsFunc(placed, c.has)
+	})
 }
 
 // findInLine is like find, but for a field of a line item. A column such as "amount" may match both price and quantity;

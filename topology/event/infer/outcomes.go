@@ -55,6 +55,15 @@ const (
 
 // typeOfValue returns the event type for a value of the type's column, or 0. The stream is that of a bare verb.
 func (g *guess) typeOfValue(c *column, value, stream string) event.Type {
+	name := value
+	if g.isTopic {
+		name = spaced(value)
+	}
+	return g.heed(g.typeOfVerb(c, name, stream), value, stream)
+}
+
+// typeOfVerb is like typeOfValue, but doesn't look for words that contradict the verb.
+func (g *guess) typeOfVerb(c *column, value, stream string) event.Type {
 	if isSuccessFlag(c) {
 		value = map[string]string{"true": "succeeded", "false": "failed"}[value]
 	}
@@ -84,6 +93,9 @@ func (g *guess) typeOfValue(c *column, value, stream string) event.Type {
 // typeOfRefundStatus returns payment.refunded for the status of a refund that went through, and 0 for any other.
 func typeOfRefundStatus(status string) event.Type {
 	t := typeOfStatus(status, "payment")
+	if hasAny(wordsOf(status), failureWords+" "+negationWords) {
+		return 0
+	}
 	if t == event.PaymentCaptured || t == event.PaymentRefunded || hasAny(wordsOf(status), paidWords+" issued") {
 		return event.PaymentRefunded
 	}
@@ -106,8 +118,8 @@ func (g *guess) approvalsArePayments() {
 	for _, value := range g.chosen["type"].sortedValues() {
 		text := textOf(value)
 		isPayment := streamOfName(text) == "payment" || streamOfName(text) == "" && g.stream == "payment"
-		if isPayment && hasAny(wordsOf(text), approvedWords) && !hasAny(wordsOf(text), "not") &&
-			!isOfRefunds(text+" "+g.name) {
+		if isPayment && hasAny(wordsOf(text), approvedWords) && !hasAny(wordsOf(text), contraryWords) &&
+			!hasAny(wordsOf(g.name), setbackWords) && !isOfRefunds(text+" "+g.name) {
 			types[text] = event.PaymentCaptured.String()
 			g.shape.Unknown = slices.DeleteFunc(g.shape.Unknown, func(unknown string) bool { return unknown == text })
 			g.ask(text + " is read as payment.captured, so it counts in Sales. If the money is only reserved, " +
@@ -122,7 +134,8 @@ func (g *guess) createdRefundsAreRefunds() {
 		return
 	}
 	i := slices.IndexFunc(g.shape.Unknown, func(name string) bool {
-		return isOfRefunds(name) && hasAny(wordsOf(name), "created create "+approvedWords)
+		return isOfRefunds(name) && hasAny(wordsOf(name), "created create "+approvedWords) &&
+			!hasAny(wordsOf(name), contraryWords)
 	})
 	if i < 0 {
 		return
@@ -212,6 +225,9 @@ func (g *guess) findOutcomes() {
 		t, _ := event.ParseType(g.shape.Mapping.Types[name])
 		isVerdict := (t == event.PaymentCaptured || t == event.PaymentRefunded) &&
 			hasAny(wordsOf(name), "processed completed received")
+		if t == 0 && hasAny(wordsOf(name), setbackWords) { // its status says whether the rollback succeeded
+			continue
+		}
 		if t != 0 && t != event.OrderUpdated && t != event.PaymentAttempted && !isVerdict {
 			continue
 		}
@@ -238,7 +254,7 @@ func (g *guess) outcomesOf(name string, records []int, needsAll bool) (all []out
 	for _, status := range g.columns {
 		stream := streamOfName(name)
 		words := wordsOf(status.last)
-		isStatus := hasAny(words, "status state result outcome") && !hasAny(words, "old previous prev from") ||
+		isStatus := hasAny(words, "status state result outcome") && !hasAny(wordsOf(status.path), "old previous prev from") ||
 			stream == "payment" && isSuccessFlag(status)
 		own := streamOfName(status.last)
 		isLacking := func(record int) bool { return !status.has(record) }

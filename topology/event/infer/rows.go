@@ -169,9 +169,8 @@ func (g *guess) eventsOfRows() error {
 type rows struct {
 	*guess
 	state, changed *column
-	fields         map[string]string     // field sources shared by all events
-	states         map[string]event.Type // event type of each status value
-	isPaid         bool                  // whether payments are derived from the status
+	fields         map[string]string // field sources shared by all events
+	isPaid         bool              // whether payments are derived from the status
 }
 
 // readStates maps each status value to an event type. It adds the usual statuses that the samples lack, in the samples'
@@ -217,7 +216,7 @@ func (r *rows) meaningOf(state string) event.Type {
 	if r.stream == "payment" && hasAny(wordsOf(state), paidWords) && typeOfStatus(state, r.stream) == 0 {
 		return r.typeOfValue(r.state, state, r.stream)
 	}
-	return typeOfStatus(state, r.stream)
+	return r.heed(typeOfStatus(state, r.stream), state, r.stream)
 }
 
 // mapEvent maps event type t from its timestamp column if there is one, and otherwise from the status.

@@ -118,6 +118,11 @@ func (g *guess) unseenTypes() {
 		if start < 0 || !strings.EqualFold(value[start:], verb) || meaning(verb, stream) != t {
 			continue
 		}
+		isVerb := func(word string) bool { return streamOf(word) == "" && meaning(word, stream) != 0 }
+		before := words[:len(words)-1]
+		if g.isTopic && (hasAny(before, contraryWords) || slices.ContainsFunc(before, isVerb)) {
+			continue // ORDER_PAID_SUCCESS is no model for ORDER_PAID_DISPUTED
+		}
 		for _, state := range rareStates[stream] {
 			name, rare := value[:start]+inCaseOf(value[start:], state), meaning(state, stream).String()
 			if !slices.Contains(seen, rare) && typeOf(name, stream).String() == rare {

@@ -1,6 +1,7 @@
 package infer
 
 import (
+	"errors"
 	"slices"
 	"strings"
 )
@@ -10,6 +11,9 @@ func (g *guess) products() error {
 	if c := g.named([]string{"name", "title"}); c != nil {
 		g.take("name", c, 1)
 		return nil
+	}
+	if g.isTopic && g.hasOrderAndAmount() {
+		return errors.New("its name suggests products, but its records are about orders")
 	}
 	return ErrForeign
 }

@@ -17,7 +17,8 @@ func (g *guess) carries(c *column, field string) bool {
 	case "amount":
 		records = g.recordsOf(event.Type.IsPayment)
 	}
-	return len(records) == 0 || len(g.outcomes) > 0 && field == "amount" || slices.ContainsFunc(records, c.has)
+	paysByStatus := slices.ContainsFunc(g.outcomes, func(o outcome) bool { return o.is.IsPayment() })
+	return len(records) == 0 || paysByStatus && field == "amount" || slices.ContainsFunc(records, c.has)
 }
 
 // amountWhere returns the first column of amounts in a list whose path's words pass a test, or nil.

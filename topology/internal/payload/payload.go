@@ -1,6 +1,6 @@
-// Package payload reads the encodings that services put between a record and its data: JSON inside a string, a
-// CloudEvent's data in base64, and money as units and nanos. The parser and the inference of mappings share it, so that
-// both see the same fields. It does no I/O.
+// Package payload reads the encodings that services put between a record and its data: JSON inside a string, as text
+// or in base64, and money as units and nanos. The parser and the inference of mappings share it, so that both see the
+// same fields. It does no I/O.
 package payload
 
 import (
@@ -15,7 +15,8 @@ import (
 	"weir/topology/event/jsonscan"
 )
 
-// Embedded returns the JSON object or array inside the string that data starts with. It returns anything else as it is.
+// Embedded returns the JSON object or array inside the string that data starts with. An object may be in base64. It
+// returns anything else as it is.
 func Embedded(data []byte) []byte {
 	if len(data) < 2 || data[0] != '"' {
 		return data
@@ -23,6 +24,11 @@ func Embedded(data []byte) []byte {
 	end, kind, fault := jsonscan.Text(data, 1)
 	if fault != jsonscan.OK {
 		return data
+	}
+	if IsBase64(data) {
+		if object := objectInBase64(data[:end+1]); object != nil {
+			return object
+		}
 	}
 	text := data[1:end]
 	if kind == jsonscan.Escaped {
@@ -53,13 +59,21 @@ func Unquote(record []byte) []byte {
 
 const base64Name = "data_base64"
 
-// HasBase64 reports whether a record may have a CloudEvent's data in base64.
-func HasBase64(record []byte) bool { return bytes.Contains(record, []byte(base64Name)) }
+// objectStart is what a brace, a quote and a letter look like in base64.
+const objectStart = "eyJ"
+
+// IsBase64 reports whether data starts with a string that may be a JSON object in base64.
+func IsBase64(data []byte) bool { return bytes.HasPrefix(data, []byte(`"`+objectStart)) }
+
+// HasBase64 reports whether a record may have JSON in base64.
+func HasBase64(record []byte) bool {
+	return bytes.Contains(record, []byte(objectStart)) || bytes.Contains(record, []byte(base64Name))
+}
 
 // DecodeData returns a structured CloudEvent with its data_base64 replaced by data, if that is a JSON object. It
 // returns any other record as it is.
 func DecodeData(record []byte) []byte {
-	if !HasBase64(record) {
+	if !bytes.Contains(record, []byte(base64Name)) {
 		return record
 	}
 

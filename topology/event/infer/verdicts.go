@@ -1,0 +1,145 @@
+package infer
+
+import (
+	"slices"
+	"strings"
+
+	"weir/topology/event"
+)
+
+// One word can turn a name into its opposite: ORDER_PAID_FAILED is no payment. The words that are known to do so win
+// wherever they stand. Any other word might do so too, so a name only counts without a question if all its words are
+// understood.
+
+const (
+	failureWords = `fail fails failed failure failures error errors errored decline declined reject rejected rejection
+		refused denied unsuccessful insufficient timeout timedout expired invalid aborted nok`
+	negationWords = "not no non nicht never cannot unable unpaid"
+	requestWords  = "request requests requested command commands cmd pending awaiting waiting required initiated"
+	reversalWords = `rollback rollbacked rolledback rolled revert reverted reverse reversed reversal undo undone compensate
+		compensated compensation cancel canceled cancelled cancellation void voided dlq dlt`
+
+	setbackWords  = failureWords + " " + reversalWords
+	contraryWords = setbackWords + " " + negationWords + " " + requestWords
+
+	// fillerWords say nothing about what happened.
+	fillerWords = `event events evt topic topics message messages msg stream queue log data dto model avro proto json
+		ndjson jsonl integration domain outbox service svc public prod production dev staging shop store ecommerce commerce
+		customer status state changed change updated update to is was has been successfully v intent billing
+		result results response responses reply replies confirmation notification`
+)
+
+// spaced splits the words that a lowercase name runs together, as in ordercompleted. It returns other names unchanged.
+func spaced(name string) string {
+	words, isSplit := wordsOf(name), false
+	for i, word := range words {
+		for _, noun := range []string{"order", "payment", "shipment"} {
+			rest, ok := strings.CutPrefix(word, noun)
+			if ok && len(rest) > 2 && (typeOf(rest, noun) != 0 || hasAny([]string{rest}, contraryWords+" "+fillerWords)) {
+				words[i], isSplit = noun+" "+rest, true
+			}
+		}
+	}
+	if !isSplit {
+		return name
+	}
+	return strings.Join(words, " ")
+}
+
+// splitNamespace divides a dotted name before the last part that has a noun: com.example and order.created.v1.
+func splitNamespace(name string) (namespace []string, own string) {
+	parts := strings.Split(name, ".")
+	for i, part := range slices.Backward(parts) {
+		if streamOfName(spaced(part)) != "" {
+			return parts[:i], spaced(strings.Join(parts[i:], "."))
+		}
+	}
+	return nil, spaced(name)
+}
+
+// heed corrects the type that a name's verb suggests, if another of its words says that it didn't happen. The stream is
+// that of a name without a noun.
+func heed(t event.Type, name, stream string) event.Type {
+	if _, isOwn := event.ParseType(name); isOwn {
+		return t
+	}
+	all := wordsOf(spaced(name))
+	own := all
+	if namespace, rest := splitNamespace(name); len(namespace) > 1 { // such as com.shop.command.api
+		own = wordsOf(rest)
+	}
+	if of := streamOfName(spaced(name)); of != "" {
+		stream = of
+	}
+	isCharge := t == event.PaymentCaptured || t == event.PaymentAuthorized || t == event.PaymentAttempted ||
+		t == 0 && stream == "payment" && !hasAny(all, "refund refunds refunded dispute chargeback")
+	hasFailed, isReversed := hasAny(all, failureWords), hasAny(all, reversalWords)
+
+	switch {
+	case isCharge && (isReversed || hasAny(own, negationWords) && !hasFailed):
+		return 0
+	case isCharge && hasFailed:
+		return event.PaymentFailed
+	case t == event.PaymentCaptured && hasAny(own, requestWords):
+		return event.PaymentAttempted
+	case t == event.PaymentRefunded:
+		isUndone := isReversed && hasAny(all, "refund refunds") // unlike "reversed" or "cancelled and refunded"
+		if hasFailed || isUndone || hasAny(own, negationWords+" "+requestWords) {
+			return 0
+		}
+	case t == event.OrderCreated && (hasFailed || isReversed || hasAny(own, negationWords+" "+requestWords)),
+		t == event.OrderCancelled && hasFailed && hasAny(all, "cancel"):
+		return 0
+	}
+	return t
+}
+
+// heed is like the function, but leaves the records of a file as earlier imports read them, unless that counted a
+// failure as money.
+func (g *guess) heed(t event.Type, value, stream string) event.Type {
+	isMoney := t == event.PaymentCaptured || t == event.PaymentRefunded
+	if !g.isTopic && !(isMoney && hasAny(wordsOf(value), failureWords)) {
+		return t
+	}
+	if t == event.PaymentCaptured && streamOfName(value) == "" && hasAny(wordsOf(spaced(g.name)), reversalWords) {
+		return 0 // the rollback has succeeded, not the payment
+	}
+	return heed(t, value, stream)
+}
+
+// decidesFigures reports whether events of a type count as money or place an order.
+func decidesFigures(t event.Type) bool {
+	return t == event.OrderCreated || t == event.PaymentCaptured || t == event.PaymentRefunded
+}
+
+// strangeWords returns the words of a name that don't support reading it as the given type.
+func strangeWords(name string, t event.Type) []string {
+	namespace, own := splitNamespace(name)
+	words := wordsOf(own)
+	for _, word := range wordsOf(strings.Join(namespace, " ")) {
+		if hasAny([]string{word}, contraryWords) {
+			words = append(words, word)
+		}
+	}
+
+	known := fillerWords + " true success successful succeeded " + verbs["order"][event.OrderCreated]
+	if t.IsPayment() {
+		known = fillerWords + " true " + verbs["payment"][event.PaymentCaptured] + " " + paidWords + " " + approvedWords
+	}
+	if t == event.PaymentRefunded {
+		known += " issued created " + verbs["payment"][t]
+	}
+	return slices.DeleteFunc(words, func(word string) bool {
+		return slices.ContainsFunc([]string{word, strings.Join(Translate(word), "")}, func(word string) bool {
+			of := streamOf(word)
+			return of == "order" || of == "payment" && t.IsPayment() || hasAny([]string{word}, known)
+		})
+	})
+}
+
+// namesPayment reports whether a name says that it is about paying.
+func namesPayment(name string) bool {
+	words := append(wordsOf(spaced(name)), Translate(name)...)
+	return hasAny(words, "pay paid captured charged settled debited billing") ||
+		slices.ContainsFunc(words, func(word string) bool { return streamOf(word) == "payment" })
+}
