@@ -338,7 +338,7 @@ func (g *guess) typeAt(record int) event.Type {
 			}
 		}
 		if g.shape.Mapping.Types != nil {
-			name = g.shape.Mapping.Types[name]
+			name = cmp.Or(g.shape.Mapping.Types[name], g.shape.Mapping.Types[inserts[0]+":"+name]) // see readOnlyInserts
 		}
 	}
 	t, _ := event.ParseType(name)
@@ -519,7 +519,7 @@ func (g *guess) paymentOutcome() *column {
 	for _, c := range g.columns {
 		isKnown := func(value string) bool {
 			return g.typeOfValue(c, textOf(value), g.stream) != 0 ||
-				hasAny(wordsOf(value), approvedWords+" "+contraryWords)
+				hasAny(wordsOf(value), approvedWords+" "+contraryWords) || isOfRefunds(value)
 		}
 		if g.isTopic && g.stream == "payment" && g.inMost(c) &&
 			(isSuccessFlag(c) || g.isState(c) && slices.ContainsFunc(c.sortedValues(), isKnown)) {
@@ -691,9 +691,6 @@ func (g *guess) money() {
 	for _, field := range []string{"total", "amount"} {
 		c, sure := g.find(field, "")
 		price := slices.IndexFunc(g.columns, g.isUnitPrice)
-		if c != nil && field == "total" && g.isTopic && g.records > 1 && c.isAlwaysZero() {
-			c = nil // a later step fills it in
-		}
 		var computed *column
 		if c == nil && field == "total" && g.fields[field] && g.isTopic {
 			computed = g.computeTotal()

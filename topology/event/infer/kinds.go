@@ -130,6 +130,7 @@ func (g *guess) namedOrderID() *column {
 
 // hasOrderAndAmount reports whether the fields show that the records are a shop's, whatever their topic is called.
 func (g *guess) hasOrderAndAmount() bool {
-	amount, _ := g.byName("total", "")
-	return amount != nil && g.namedOrderID() != nil
+	total, _ := g.byName("total", "")
+	amount, _ := g.byName("amount", "")
+	return cmp.Or(total, amount) != nil && g.namedOrderID() != nil
 }

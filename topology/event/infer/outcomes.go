@@ -254,8 +254,8 @@ func (g *guess) outcomesOf(name string, records []int, needsAll bool) (all []out
 	for _, status := range g.columns {
 		stream := streamOfName(name)
 		words := wordsOf(status.last)
-		isStatus := hasAny(words, "status state result outcome") && !hasAny(wordsOf(status.path), "old previous prev from") ||
-			stream == "payment" && isSuccessFlag(status)
+		isOld := hasAny(wordsOf(status.path), "old previous prev from")
+		isStatus := hasAny(words, "status state result outcome") && !isOld || stream == "payment" && isSuccessFlag(status)
 		own := streamOfName(status.last)
 		isLacking := func(record int) bool { return !status.has(record) }
 		if stream == "" || !isStatus || status.list != "" || own != "" && own != stream && stream != "order" ||

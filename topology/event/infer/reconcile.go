@@ -273,8 +273,8 @@ func (r *reconciler) questions() (doubts []Doubt) {
 	}
 	if len(ignored) > 0 {
 		doubts = append(doubts, Doubt{"weir leaves out records that have an order id, and an amount or a word of " +
-			"failure: " + strings.Join(ignored, ", ") + ". If they place, pay, refund or cancel orders, map them (types)",
-			slices.Sorted(maps.Keys(orders))})
+			"failure: " + strings.Join(ignored, ", ") + ". If they place, pay, refund or cancel orders, " +
+			"map them (types)", slices.Sorted(maps.Keys(orders))})
 	}
 	return doubts
 }

@@ -16,16 +16,16 @@ const (
 		refused denied unsuccessful insufficient timeout timedout expired invalid aborted nok`
 	negationWords = "not no non nicht never cannot unable unpaid"
 	requestWords  = "request requests requested command commands cmd pending awaiting waiting required initiated"
-	reversalWords = `rollback rollbacked rolledback rolled revert reverted reverse reversed reversal undo undone compensate
-		compensated compensation cancel canceled cancelled cancellation void voided dlq dlt`
+	reversalWords = `rollback rollbacked rolledback rolled revert reverted reverse reversed reversal undo undone
+		compensate compensated compensation cancel canceled cancelled cancellation void voided dlq dlt`
 
 	setbackWords  = failureWords + " " + reversalWords
 	contraryWords = setbackWords + " " + negationWords + " " + requestWords
 
 	// fillerWords say nothing about what happened.
 	fillerWords = `event events evt topic topics message messages msg stream queue log data dto model avro proto json
-		ndjson jsonl integration domain outbox service svc public prod production dev staging shop store ecommerce commerce
-		customer status state changed change updated update to is was has been successfully v intent billing
+		ndjson jsonl integration domain outbox service svc public prod production dev staging shop store ecommerce
+		commerce customer status state changed change updated update to is was has been successfully v intent billing
 		result results response responses reply replies confirmation notification`
 )
 
@@ -35,7 +35,10 @@ func spaced(name string) string {
 	for i, word := range words {
 		for _, noun := range []string{"order", "payment", "shipment"} {
 			rest, ok := strings.CutPrefix(word, noun)
-			if ok && len(rest) > 2 && (typeOf(rest, noun) != 0 || hasAny([]string{rest}, contraryWords+" "+fillerWords)) {
+			if !ok || len(rest) <= 2 {
+				continue
+			}
+			if typeOf(rest, noun) != 0 || hasAny([]string{rest}, contraryWords+" "+fillerWords) {
 				words[i], isSplit = noun+" "+rest, true
 			}
 		}
@@ -83,7 +86,9 @@ func heed(t event.Type, name, stream string) event.Type {
 	case t == event.PaymentCaptured && hasAny(own, requestWords):
 		return event.PaymentAttempted
 	case t == event.PaymentRefunded:
-		isUndone := isReversed && hasAny(all, "refund refunds") // unlike "reversed" or "cancelled and refunded"
+		// Alone, "reversed" is the refund. In "cancelled and refunded", it is the order that was cancelled.
+		isUndone := isReversed && (hasAny(all, "refund refunds") ||
+			hasAny(all, "refunded") && !hasAny(all, "cancelled canceled"))
 		if hasFailed || isUndone || hasAny(own, negationWords+" "+requestWords) {
 			return 0
 		}
@@ -132,7 +137,8 @@ func strangeWords(name string, t event.Type) []string {
 	return slices.DeleteFunc(words, func(word string) bool {
 		return slices.ContainsFunc([]string{word, strings.Join(Translate(word), "")}, func(word string) bool {
 			of := streamOf(word)
-			return of == "order" || of == "payment" && t.IsPayment() || hasAny([]string{word}, known)
+			isOtherStep := hasAny([]string{word}, "authorization authorisation dispute chargeback")
+			return of == "order" || of == "payment" && t.IsPayment() && !isOtherStep || hasAny([]string{word}, known)
 		})
 	})
 }

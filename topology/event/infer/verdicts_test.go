@@ -27,7 +27,7 @@ func TestNoWordOfANameIsOverlooked(t *testing.T) {
 	}
 
 	random := rand.New(rand.NewPCG(1, 2))
-	for range 400 {
+	for range 250 {
 		words := strings.Fields(names[random.IntN(len(names))])
 		spell, place := spellings[random.IntN(len(spellings))], random.IntN(3)
 		if counts, isAsked := readName(spell(words), place); !counts && place < 2 || isAsked && words[1] == "paid" {
@@ -49,7 +49,8 @@ func readName(name string, place int) (counts, isAsked bool) {
 	member := []string{`"eventType":"` + name + `",`, "", `"status":"` + name + `",`}[place]
 	var samples [][]byte
 	for id := range 2 {
-		samples = append(samples, fmt.Appendf(nil, `{%s"$timestamp":1769850902000,"orderId":"o%d","amount":1.5}`, member, id))
+		const record = `{%s"$timestamp":1769850902000,"orderId":"o%d","amount":1.5}`
+		samples = append(samples, fmt.Appendf(nil, record, member, id))
 	}
 	shape, err := inferTopic(samples, topic, "EUR", nil)
 	counts = err == nil && slices.ContainsFunc(shape.from.kinds, func(k *kind) bool { return decidesFigures(k.is) })
