@@ -143,7 +143,11 @@ func (g *guess) infer() (*Shape, error) {
 	g.stream = g.detectStream(name)
 	g.topicType = typeOfTopic(name)
 	if g.isTopic {
-		g.topicType = cmp.Or(g.decided[""], heed(typeOfTopic(spaced(name)), name, ""))
+		named := typeOfTopic(spaced(name))
+		if named == 0 && !g.isChange() { // a table called paid_orders still has orders
+			named = typeOfTopic(verbLast(name))
+		}
+		g.topicType = cmp.Or(g.decided[""], heed(named, name, ""))
 	}
 	if g.topicType != 0 {
 		g.stream = streamOf(g.topicType.Stream())

@@ -50,7 +50,7 @@ func (g *guess) isDecidedByTopic() bool {
 // Words for a payment that went through. After the second group, the money may still have to be captured.
 const (
 	paidWords     = "charged collected made done executed complete finished succeed debited"
-	approvedWords = "approved confirmed accepted"
+	approvedWords = "approved confirmed accepted accept"
 )
 
 // typeOfValue returns the event type for a value of the type's column, or 0. The stream is that of a bare verb.

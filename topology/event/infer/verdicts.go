@@ -49,6 +49,15 @@ func spaced(name string) string {
 	return strings.Join(words, " ")
 }
 
+// verbLast turns a name such as paid-orders into "orders paid". It returns "" for a name of any other form.
+func verbLast(name string) string {
+	words := slices.DeleteFunc(wordsOf(name), func(word string) bool { return hasAny([]string{word}, fillerWords) })
+	if len(words) != 2 || streamOf(words[0]) != "" || !hasAny(words[1:], "orders payments") {
+		return ""
+	}
+	return words[1] + " " + words[0]
+}
+
 // splitNamespace divides a dotted name before the last part that has a noun: com.example and order.created.v1.
 func splitNamespace(name string) (namespace []string, own string) {
 	parts := strings.Split(name, ".")
