@@ -253,7 +253,7 @@ func (b *Broker) KeepUnread(groups ...string) {
 }
 
 // Close stops serving. What is open then is as after a kill: the next start resumes the transactions of other programs
-// and aborts those of this process, and members of groups join anew.
+// and aborts those of this process, and members of groups join again.
 func (b *Broker) Close() error {
 	b.once.Do(func() {
 		b.joins.stop()

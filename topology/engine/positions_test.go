@@ -43,8 +43,9 @@ func TestResumePosition(t *testing.T) {
 		"deleted unread, offsets expired":  {kept(5, this), inputLog{this, 7, 9, -1, false}, resumption{next: 7, missed: 2, cause: recordsDeleted}},
 		"deleted unread, no positions":     {nil, inputLog{this, 7, 9, 5, false}, resumption{next: 7, missed: 2, cause: recordsDeleted}},
 		"Kafka lost the log's end":         {kept(5, this), inputLog{this, 0, 4, 5, false}, resumption{next: 4, cause: logTruncated}},
-		"committed past the end":           {kept(3, this), inputLog{this, 0, 4, 9, false}, resumption{next: 3, cause: offsetPastEnd}},
-		"no leader to ask":                 {kept(5, this), inputLog{this, -1, -1, 5, false}, resumption{next: 5}},
+		"committed past the end": {kept(3, this), inputLog{this, 0, 4, 9, false},
+			resumption{next: 3, cause: offsetPastEnd}},
+		"no leader to ask": {kept(5, this), inputLog{this, -1, -1, 5, false}, resumption{next: 5}},
 
 		"topic recreated":   {kept(5, other), inputLog{this, 0, 9, 5, false}, resumption{next: 0, cause: topicRecreated}},
 		"recreated, no ids": {kept(5, nil), inputLog{nil, 0, 4, 5, false}, resumption{next: 0, cause: topicRecreated}},

@@ -107,7 +107,8 @@ func (f *formula) evaluate(record []byte) ([]byte, jsonscan.Kind) {
 // invalid, or nil if one is missing.
 func (f *formula) product(object []byte, a addend) (product int64, invalid []byte, ok bool) {
 	one := int64(powersOf10[fineDecimals])
-	if product = one; a.isNegative {
+	product = one
+	if a.isNegative {
 		product = -one
 	}
 	for _, path := range a.factors {
@@ -124,7 +125,8 @@ func (f *formula) product(object []byte, a addend) (product int64, invalid []byt
 		if fault == notNumber {
 			return 0, append([]byte("(a factor) "), value...), false
 		}
-		if product, ok = mulDiv(product, factor, one); !ok || fault != numberOK {
+		product, ok = mulDiv(product, factor, one)
+		if !ok || fault != numberOK {
 			return 0, []byte(outOfRange), false
 		}
 	}
@@ -157,7 +159,8 @@ func valueAt(value []byte, path []step) []byte {
 // elementsOf returns the elements of a valid JSON array, or the values of an object that has its lines under their ids.
 // It returns nil for any other value.
 func elementsOf(array []byte) (elements [][]byte) {
-	if array = payload.Embedded(array); len(array) == 0 || array[0] != '[' {
+	array = payload.Embedded(array)
+	if len(array) == 0 || array[0] != '[' {
 		envelope.EachMember(array, func(_, value []byte) { elements = append(elements, value) })
 		return elements
 	}

@@ -294,10 +294,11 @@ func (s *Routes) revealOrderQuery(ctx context.Context, q *orderlist.Query) error
 			if v == metric.None || mask.Label(label, v) == v {
 				continue
 			}
-			var isMask bool
-			if values[i], isMask = mask.RevealWhole(v); !isMask {
+			plain, isMask := mask.RevealWhole(v)
+			if !isMask {
 				return s.NeedsPersonalData(ctx)
 			}
+			values[i] = plain
 		}
 	}
 	return nil

@@ -143,7 +143,8 @@ func (g *guess) preferRefundedAmount() {
 // currencyOfLines returns the column and the path of the first line's currency, for orders that state it only there.
 func (g *guess) currencyOfLines() (c *column, path string) {
 	for _, list := range g.lists() {
-		if c, _ = g.find("currency", list); c != nil && g.isOfLines(list) && !strings.Contains(list, every) {
+		c, _ = g.find("currency", list)
+		if c != nil && g.isOfLines(list) && !strings.Contains(list, every) {
 			return c, strings.Replace(list+"[0]."+c.path, "].[", "][", 1)
 		}
 	}
