@@ -29,6 +29,7 @@ type SampleFigures struct {
 
 	unplaced     int // orders that have events, but none that places them
 	withoutTotal int // placed orders
+	lostRefunds  int // refunds of placed orders that Sales can't subtract: they have no amount, or another currency
 	captured     int // placed orders with a total and a captured amount
 	mismatched   int // those whose captured amount or its currency differs from the total's
 	joined       int // placed orders that also have a payment
@@ -78,6 +79,9 @@ func (f *SampleFigures) count(o *table.Order) {
 		hasTotal = hasTotal || (t == event.OrderCreated || t == event.OrderUpdated) && e.Currency != ""
 		hasPayment = hasPayment || t.IsPayment()
 		isForeign = isForeign || t == event.PaymentCaptured && !e.NoAmount && e.Currency != o.Currency
+		if t == event.PaymentRefunded && !e.Undone && (e.NoAmount || e.Currency != o.Currency) {
+			f.lostRefunds++
+		}
 	}
 	if hasPayment {
 		f.joined++
@@ -140,6 +144,10 @@ func (s *Supply) Doubts(p *Proposal) []string {
 	if f.withoutTotal > 0 {
 		ask("weir found no total for %d of %s. Map the field that has it (total)", f.withoutTotal,
 			spelling.Count(f.Orders, "order"))
+	}
+	if f.lostRefunds > 0 {
+		ask("weir found no amount in the order's currency for %s, so Sales is too high by what was refunded. "+
+			"Map the field that has it (amount), or add one to those events", spelling.Count(f.lostRefunds, "refund"))
 	}
 	if s.repriced > 0 {
 		ask("several records place the same order with different totals, and only one of them counts. If they are its " +

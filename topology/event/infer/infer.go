@@ -341,7 +341,7 @@ func (g *guess) typeAt(record int) event.Type {
 				return o.is
 			}
 		}
-		if g.shape.Mapping.Types != nil {
+		if len(g.shape.Mapping.Types) > 0 {
 			name = cmp.Or(g.shape.Mapping.Types[name], g.shape.Mapping.Types[inserts[0]+":"+name]) // see readOnlyInserts
 		}
 	}
