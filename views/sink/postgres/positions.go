@@ -27,8 +27,8 @@ type position struct {
 	Proof string // a client.Proof as text; empty if an earlier version wrote the row
 }
 
-// proof returns the position's proof. It ignores one that an earlier version has left behind when it went on or started
-// over, and one that is unreadable.
+// proof returns the position's proof. It ignores one that is unreadable, or that is about another offset because the
+// sink has started over, or an earlier version has moved on.
 func (p *position) proof() (proof client.Proof) {
 	if proof.UnmarshalText([]byte(p.Proof)) != nil || proof.Offset() != p.Next-1 {
 		return client.Proof{}
@@ -103,7 +103,7 @@ func begin(ctx context.Context, conn *pgx.Conn, p sink.Position) error {
 	return withTimeout(ctx, writeTimeout, func(ctx context.Context) error {
 		_, err := conn.Exec(ctx, `INSERT INTO weir_positions VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9)
 			ON CONFLICT (topic, partition) DO UPDATE SET topic_id = $3, content = $4, next_offset = $5, generation = $6,
-			refilling = $7, refill_to = $8, seen_at = $9, proof = ''`,
+			refilling = $7, refill_to = $8, seen_at = $9`,
 			p.Topic, p.Partition, p.TopicID, p.Content, p.Next, p.Generation, p.Refilling, p.RefillTo, p.SeenAt)
 		return err
 	})
