@@ -31,7 +31,7 @@ var restricted = map[string][]string{
 	"github.com/IBM/sarama": {"topology/engine/*.go"},
 	"github.com/syndtr/goleveldb": {"topology/engine/*.go", "topology/broker/lastrows.go",
 		"internal/dev/bench/duties.go", "internal/dev/bench/floor_run.go"},
-	"github.com/prometheus/prometheus":        {"views/prom/*.go"},
+	"github.com/prometheus/prometheus":        {"views/prom/*.go", "internal/dev/testkit/promtest/*.go"},
 	"github.com/twmb/franz-go/pkg/kfake":      {"topology/broker/*.go"},
 	"go.opentelemetry.io/otel":                {"topology/tracing/*.go"},
 	"github.com/evanw/esbuild":                {"dashboard/pack.go"},
