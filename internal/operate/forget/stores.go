@@ -53,7 +53,7 @@ var stores = []store{
 		internal/figures/facts/scan.Cache internal/figures/facts/firstpage.Cache
 		views.feeds views.LinkFeed internal/figures/questions.queryCache views/assessments.unstored views/checkout.Service
 		views/deadletter.writing views/labels.Service views/live.cork views/live.pushes
-		internal/operate/tail.windows views/personal.opened`},
+		internal/operate/tail.windows views/personal.opened views/prom.valueCounters`},
 	{fate: impersonal,
 		files: `topology/statefile internal/files/connect/command.go cmd/weir/access.go
 		internal/app/core/keys.go internal/app/node/protections.go internal/app/env/locate.go
@@ -66,7 +66,7 @@ var stores = []store{
 		internal/figures/vitals
 		views/assessments.waiting views/coverage views/election views/ledger.Service views/ledger.Watcher
 		views/ledger.queriedCounts
-		views/live.batches views/live.meter internal/support/fair
+		views/live.batches views/live.meter views/live.turns internal/support/fair
 		views/live.shares views/live.StatusTopics views/query.commonestCurrency views/signin views/sink.Health
 		views/status views/tokens views/verdict/push.tables views/verdict/push.Service views/webhook.Sender
 		views/webhook.turnstile internal/shops/settings views/tokens.Invitation

@@ -4,4 +4,5 @@
 //	memory.go   one budget for everything that clients make the server hold
 //	slots.go    limits concurrent work, and gives the next turn to the client that has the fewest
 //	request.go  carries a request's client and memory in its context
+//	tally.go    charges a request for memory that grows row by row
 package fair

@@ -14,6 +14,9 @@ var procedures = map[string]string{
 	"reference/operations: A cluster": "TestBackupOfClusterResumesExactly TestRebuiltMetricsSurviveRepartitionAndRestore",
 	"backup: Check a backup":          "TestRebuiltMetricsSurviveRepartitionAndRestore",
 
+	"backup: Restore a snapshot of Kafka's disks": "TestOldFoldersAreRebuiltAfterASnapshot " +
+		"TestRowsSurviveASnapshotOfKafka",
+
 	"contributing: Add a group":           "TestEveryGroupIsFullyDescribed TestEveryGroupIsWiredAsTheTableSays",
 	"contributing: Add a preset":          "TestTheGuidesExampleLoads TestSamplesGiveTheirFigures",
 	"boards: Boards":                      "TestDashboardInABrowser",
