@@ -223,6 +223,14 @@ bench: optimized ## measure CPU, latency and scaling against their goals; BESIDE
 		$$bench --config scale --beside "$(BESIDE)" --with-clickhouse "$$CLICKHOUSE_URL" $(ARGS); \
 		./bin/weir bench --config board --data bin/bench --warm 24s --measure 45s --profiles bin/bench $(ARGS)'
 
+.PHONY: compare
+compare: $(if $(BINARY),,build) ## compare WHAT (backlog, live, instances, year, checkouts, card or ring) with the binary BESIDE, in five minutes
+	.ci/peer/run
+	$(if $(filter backlog live instances,$(WHAT)),.ci/kafka exec) bash -ec \
+		'brokers=$${WEIR_KAFKA:+--brokers $$WEIR_KAFKA}; unset WEIR_KAFKA; \
+		$(or $(BINARY),bin/weir) bench --config $(or $(WHAT),$(error WHAT is missing; see make help)) $$brokers \
+		--beside "$(BESIDE)" --peer .ci/peer/run --profiles bin/bench $(ARGS)'
+
 .PHONY: soak
 soak: optimized ## run `weir up` for SOAK (1h) and a month of orders; plot CPU, memory and disk in bin/soak/soak.svg
 	$(RUN_OPTIMIZED) ./internal/dev/soak -for $(SOAK) $(ARGS) bin/weir $(BESIDE)

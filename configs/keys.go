@@ -399,7 +399,7 @@ var keys = []Key{
 	{Path: "bench.orders", Flag: "orders", On: []string{"bench"},
 		Help: "number of orders in the reference workload, with three events each"},
 	{Path: "bench.runs", Flag: "runs", On: []string{"bench"},
-		Help: "number of backlog runs, or of rounds with --config speed (0: none)"},
+		Help: "number of backlog runs, or of rounds in a comparison (0: none)"},
 	{Path: "bench.rate", Flag: "rate", On: []string{"bench"}, Help: "events per second in the live phase (0: skip it)"},
 	{Path: "bench.warm", Flag: "warm", On: []string{"bench"}, Help: "warm-up time before the live phase is measured"},
 	{Path: "bench.measure", Flag: "measure", On: []string{"bench"}, Help: "how long to measure the live phase"},
@@ -413,8 +413,7 @@ var keys = []Key{
 		Help: "a Flink program to compare on the same events, with the same arguments as --peer; " +
 			"its results must equal weir's (default: none)"},
 	{Path: "bench.beside", Flag: "beside", On: []string{"bench"},
-		Help: "with --config speed, scale, board or joining, another weir binary to measure beside this one " +
-			"(default: none)"},
+		Help: "another weir binary to measure beside this one, if the workload compares versions (default: none)"},
 	{Path: "bench.clickhouse", Flag: "with-clickhouse", On: []string{"bench"}, Secret: true,
 		Help: "with --config scale, a ClickHouse URL; each run adds a number to the database's name, and leaves it " +
 			"there (default: none)"},

@@ -79,10 +79,11 @@ func (a *Answers) measure(ctx context.Context, in *installation, asker *asker) (
 	before, profiled := in.server.cpu(), in.server.profile(ctx, in.options.Profiles, "decide")
 	asker.rate = busyAsks
 	err = asker.ask(ctx, 0, asked, newDecisions(DecideOptions{}))
-	if err := errors.Join(err, <-profiled, wait(ctx, comparedWithin)); err != nil {
+	err = errors.Join(err, wait(ctx, comparedWithin))
+	a.CPU, asker.rate = (in.server.cpu()-before)/time.Duration(asked), calmAsks
+	if err := errors.Join(err, profiled()); err != nil {
 		return err
 	}
-	a.CPU, asker.rate = (in.server.cpu()-before)/time.Duration(asked), calmAsks
 
 	// p99During asks while work is repeated for the measured time. The last repetition runs to its end.
 	p99During := func(work func() error) (time.Duration, error) {

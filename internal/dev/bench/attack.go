@@ -80,6 +80,7 @@ func RunAttack(ctx context.Context, o Options, isRing bool) (result Attack, err 
 	err = attack(ctx, o, isRing, func(ctx context.Context, a *attacker) error {
 		var ring, others delays
 		cpu := a.server.cpu()
+		profiled := a.server.profile(ctx, o.Profiles, "attack")
 		all, err := a.allocations(ctx, o.Orders, func() error {
 			err := a.sendPaced(ctx, o.Orders, func(id string) {
 				if others.follow(ctx, a.server, a.sendOther(ctx)); isRing {
@@ -90,7 +91,7 @@ func RunAttack(ctx context.Context, o Options, isRing bool) (result Attack, err 
 			return err
 		})
 		result.CPU, result.AllocatedBytes = a.server.cpu()-cpu, all.Bytes
-		return err
+		return errors.Join(err, profiled())
 	})
 	return result, err
 }

@@ -235,7 +235,7 @@ func (b *boardRun) sell(ctx context.Context, v *viewer, pause time.Duration, par
 		}
 	}
 	load = boardLoad{(b.server.cpu() - cpu).Seconds() / time.Since(from).Seconds(), load.resident / max(samples, 1)}
-	if err = errors.Join(b.flush(ctx), <-profiled); err == nil && v != nil {
+	if err = errors.Join(b.flush(ctx), profiled()); err == nil && v != nil {
 		err = v.awaitAll(ctx, b.server)
 	}
 	return load, err

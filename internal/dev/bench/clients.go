@@ -130,7 +130,7 @@ func RunClients(ctx context.Context, o ClientOptions) (c Clients, err error) {
 		o.Progress("measuring", int(time.Since(began).Seconds()), int(o.Measure.Seconds()))
 	}
 	l.measuring.Store(false)
-	if err := <-profiled; err != nil {
+	if err := profiled(); err != nil {
 		return c, err
 	}
 	c.CPU, c.OwnCPU, c.Resident = server.cpu()-cpu, cpuOf(os.Getpid())-own, c.Resident/max(samples, 1)

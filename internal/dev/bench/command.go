@@ -33,7 +33,7 @@ const (
 // IsWorkload reports whether Run knows a workload.
 func IsWorkload(name string) bool {
 	return slices.Contains([]string{"w", benchRekeyed, "default", Shop, benchHistory, benchFleet, benchQuestions,
-		benchSpeed, benchScale, benchBoard, benchJoining, benchAll}, name)
+		benchSpeed, benchScale, benchBoard, benchJoining, benchAll}, name) || comparisons[name].trials != nil
 }
 
 // runner is one run of `weir bench`.
@@ -59,6 +59,9 @@ func Run(ctx context.Context, e *env.Env, workload string) error {
 }
 
 func (r *runner) choose(workload string) (measure func(context.Context) error, needsCluster bool) {
+	if c, ok := comparisons[workload]; ok {
+		return func(ctx context.Context) error { return r.printGoals(c.run(ctx, r)) }, c.needsCluster
+	}
 	switch {
 	case r.Bench.Decide:
 		return r.runDecide, r.IsGiven("kafka.brokers")

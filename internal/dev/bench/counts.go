@@ -28,9 +28,20 @@ func (c children) countDuring(ctx context.Context, run func() (int, error)) (Cou
 		return Counts{}, err
 	}
 	to, err := c.counts(ctx)
+	return to.since(from, events), err
+}
+
+// countsPer returns the children's work per event since they started.
+func (c children) countsPer(ctx context.Context, events int) (Counts, error) {
+	all, err := c.counts(ctx)
+	return all.since(Counts{}, events), err
+}
+
+// since returns the work per event between two totals.
+func (c Counts) since(from Counts, events int) Counts {
 	n := float64(max(events, 1))
-	return Counts{(to.AllocatedBytes - from.AllocatedBytes) / n, (to.DecodedRows - from.DecodedRows) / n,
-		(to.WrittenBytes - from.WrittenBytes) / n}, err
+	return Counts{(c.AllocatedBytes - from.AllocatedBytes) / n, (c.DecodedRows - from.DecodedRows) / n,
+		(c.WrittenBytes - from.WrittenBytes) / n}
 }
 
 // counts returns the work of all children so far. Earlier versions report only their allocations.

@@ -57,8 +57,12 @@ func (d *Decisions) String() string {
 	}
 	return text + fmt.Sprintf("\nLATENCY_MS %s\nROUND_TRIP_MS %s\nSERVER_MS %s\n"+
 		"CPU ms_per_answer=%.2f cores=%.2f cores_without_requests=%.2f load=%s",
-		ms(d.latency), ms(d.roundTrip), ms(d.took), (d.cores-d.shopCores)*d.lasted.Seconds()*1000/float64(len(d.latency)),
-		d.cores, d.shopCores, d.load)
+		ms(d.latency), ms(d.roundTrip), ms(d.took), d.cpuPerAnswer(), d.cores, d.shopCores, d.load)
+}
+
+// cpuPerAnswer returns the milliseconds of CPU that each answer added to the shop's own cost.
+func (d *Decisions) cpuPerAnswer() float64 {
+	return (d.cores - d.shopCores) * milliseconds(d.lasted) / float64(len(d.latency))
 }
 
 // RunDecide measures POST /v1/decide on a view server that also follows a live shop.
@@ -127,7 +131,7 @@ func (d *Decisions) measure(ctx context.Context, server *child, bodies [][]byte,
 		return err
 	}
 	d.lasted, d.load = time.Since(began), loadAverage()
-	if err := errors.Join(<-profiled, wait(ctx, o.Warm)); err != nil { // the last answers are recorded and compared
+	if err := errors.Join(profiled(), wait(ctx, o.Warm)); err != nil { // the last answers are recorded and compared
 		return err
 	}
 	after, err := cores(idle)

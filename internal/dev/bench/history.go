@@ -58,9 +58,11 @@ func RunHistory(ctx context.Context, o Options) (h Backfill, err error) {
 		return h, err
 	}
 	if err == nil {
+		profiled := up.profile(ctx, o.Profiles, "history")
 		h.Counts, err = children{up}.countDuring(ctx, func() (int, error) {
 			return h.Events, h.replay(ctx, o, up, kafka.Brokers[0], file)
 		})
+		err = errors.Join(err, profiled())
 	}
 	if err == nil {
 		err = errors.Join(up.checkOrders(ctx, start, h.Orders), up.checkFacts(ctx, start, h.Orders))

@@ -65,15 +65,20 @@ func (in *installation) startServer(ctx context.Context) (err error) {
 // startServer starts a view server with an empty folder, and waits until it has copied the tables. The caller must stop
 // it unless it is nil, even after an error.
 func (o *Options) startServer(ctx context.Context, prefix string) (*child, error) {
-	listen, err := freeAddress()
-	if err != nil {
-		return nil, err
-	}
-	c, err := o.startRole("serve", prefix, listen, o.partitionsSetting())
+	c, err := o.launchServer(prefix)
 	if err != nil {
 		return nil, err
 	}
 	return c, awaitReadyWithin(ctx, c, o.timeLimit())
+}
+
+// launchServer is like startServer, but doesn't wait.
+func (o *Options) launchServer(prefix string) (*child, error) {
+	listen, err := freeAddress()
+	if err != nil {
+		return nil, err
+	}
+	return o.startRole("serve", prefix, listen, o.partitionsSetting())
 }
 
 // stop ends all processes and removes their topics. It also returns the producer's first failure.

@@ -24,6 +24,8 @@ type Latency struct {
 	AlertMax            time.Duration
 	ProcessCPU          time.Duration
 	ServeCPU            time.Duration
+	StoredCPU           time.Duration // of the view server, from the same start until its facts were complete
+	PeakBytes           int64         // of the view server
 	BrokerCPU           time.Duration // 0 without Options.BrokerPID
 	Commits             float64       // per second, of all groups and instances; a shared one counts for each group
 	Watermarks          float64       // records per second
@@ -71,7 +73,8 @@ func RunLatency(ctx context.Context, o Options) (l Latency, err error) {
 			}
 		}()
 	}
-	if err := l.pace(ctx, in, m, alerts); err != nil {
+	cpuAtStart, err := l.pace(ctx, in, m, alerts)
+	if err != nil {
 		return l, err
 	}
 	select {
@@ -84,6 +87,9 @@ func RunLatency(ctx context.Context, o Options) (l Latency, err error) {
 	}
 	if o.alerts() {
 		err = l.takeAlerts(ctx, alerts)
+	}
+	if err == nil && o.Served {
+		err = l.takeFacts(ctx, in, cpuAtStart)
 	}
 	if err == nil && !o.Embedded {
 		l.Watermarks, err = in.watermarks(ctx, from, o.Measure)
@@ -105,12 +111,28 @@ func (o *Options) liveMetric() string {
 // alerts tells whether the orders that are probes raise alerts: W's own rules do that.
 func (o *Options) alerts() bool { return o.Fraud && o.Metrics == "w" }
 
-// pace sends the stream, and measures what it costs from the end of the warm-up on.
-func (l *Latency) pace(ctx context.Context, in *installation, m *minutes, alerts *alarms) error {
+// takeFacts waits until the view server has stored all orders, so that work that it puts off counts too.
+func (l *Latency) takeFacts(ctx context.Context, in *installation, cpuAtStart time.Duration) error {
+	ctx, cancel := context.WithTimeout(ctx, readyWithin)
+	defer cancel()
+	orders := (in.sent + wPaymentAfter + wShipmentAfter) / 3
+	if err := in.server.checkFacts(ctx, time.Now().Add(-day), orders); err != nil {
+		return err
+	}
+
+	l.StoredCPU = in.server.cpu() - cpuAtStart
+	kib, err := in.server.procNumber("status", "VmHWM")
+	l.PeakBytes = kib << 10
+	return err
+}
+
+// pace sends the stream, and measures what it costs from the end of the warm-up on. It returns the view server's CPU
+// time at that moment.
+func (l *Latency) pace(ctx context.Context, in *installation, m *minutes, alerts *alarms) (time.Duration, error) {
 	o := in.options
 	var from usage
 	var sentFrom int
-	profiled := [2]<-chan error{noProfile, noProfile}
+	profiled := [2]func() error{noProfile, noProfile}
 	began := time.Now()
 	err := pace(ctx, &in.sender, o, m, alerts, func() {
 		sentFrom, from = in.sent, in.usage(ctx)
@@ -123,7 +145,7 @@ func (l *Latency) pace(ctx context.Context, in *installation, m *minutes, alerts
 	l.ProcessCPU, l.ServeCPU, l.BrokerCPU = to.instances-from.instances, to.server-from.server, to.broker-from.broker
 	l.Commits = (to.commits - from.commits) / o.Measure.Seconds()
 	l.Sent, l.Rate = in.sent-sentFrom, float64(in.sent)/time.Since(began).Seconds()
-	return errors.Join(err, in.instances.check(), in.server.check(), <-profiled[0], <-profiled[1])
+	return from.server, errors.Join(err, in.instances.check(), in.server.check(), profiled[0](), profiled[1]())
 }
 
 // take has the orders that were seen at the websocket.

@@ -1,41 +1,74 @@
 package bench
 
 import (
+	"bufio"
 	"context"
 	"fmt"
 	"io"
+	"net"
+	"net/http"
 	"path/filepath"
 	"time"
 )
 
-// profileFor is the length of a CPU profile. It covers most of the measured part of a backlog.
-const profileFor = 5 * time.Second
+// noProfile stands in for a profile that was never started.
+func noProfile() error { return nil }
 
-// noProfile is a closed channel that serves as the result when no profile is taken.
-var noProfile = func() <-chan error { c := make(chan error); close(c); return c }()
-
-// profile starts a CPU profile of the child, written to dir as CHILD-PART.pprof, and returns a channel for the result.
-// It does nothing if dir is empty.
-func (c *child) profile(ctx context.Context, dir, part string) <-chan error {
+// profile starts a CPU profile of the child as soon as it listens. The returned function ends the profile, and writes
+// it to dir as CHILD-PART.pprof, with the child's allocations since its start in CHILD-PART.allocs. Nothing happens
+// if dir is empty.
+func (c *child) profile(ctx context.Context, dir, part string) (save func() error) {
 	if dir == "" {
 		return noProfile
 	}
-	done := make(chan error, 1)
-	go func() {
-		path := filepath.Join(dir, c.name+"-"+part+".pprof")
-		if err := c.writeProfile(ctx, path); err != nil {
-			done <- fmt.Errorf("write the CPU profile %s: %w; the measurement must last at least %s",
-				path, err, profileFor)
+	path := filepath.Join(dir, c.name+"-"+part)
+	conn, err := c.startProfile(ctx)
+	return func() error {
+		if err == nil {
+			err = WriteFile(path+".pprof", func(w io.Writer) error { return endProfile(conn, w) })
 		}
-		close(done)
-	}()
-	return done
+		if err == nil {
+			err = WriteFile(path+".allocs", func(w io.Writer) error { return c.get(ctx, "/debug/pprof/allocs", w) })
+		}
+		if err != nil {
+			return fmt.Errorf("write the profile %s: %w", path, err)
+		}
+		return nil
+	}
 }
 
-func (c *child) writeProfile(ctx context.Context, path string) error {
-	ctx, cancel := context.WithTimeout(ctx, 3*profileFor)
-	defer cancel()
-	return WriteFile(path, func(w io.Writer) error {
-		return c.get(ctx, fmt.Sprintf("/debug/pprof/profile?seconds=%.0f", profileFor.Seconds()), w)
+// startProfile requests a CPU profile that is longer than any measurement. The child closes the connection when it
+// stops, so a profile that is never ended leaks nothing.
+func (c *child) startProfile(ctx context.Context) (conn net.Conn, err error) {
+	err = c.await(ctx, "its port", sampleEvery, func() (_ bool, err error) {
+		conn, err = net.DialTimeout("tcp", c.listen, queryTimeout)
+		return true, err
 	})
+	if err == nil {
+		_, err = fmt.Fprintf(conn, "GET /debug/pprof/profile?seconds=3600 HTTP/1.1\r\nHost: %s\r\n\r\n", c.listen)
+	}
+	return conn, err
+}
+
+// endProfile copies the profile so far to w. Closing our half of the connection cancels the request, and Go's handler
+// then answers with what it has.
+func endProfile(conn net.Conn, w io.Writer) error {
+	defer conn.Close()
+	if err := conn.SetDeadline(time.Now().Add(queryTimeout)); err != nil {
+		return err
+	}
+	if err := conn.(*net.TCPConn).CloseWrite(); err != nil {
+		return err
+	}
+
+	res, err := http.ReadResponse(bufio.NewReader(conn), nil)
+	if err != nil {
+		return err
+	}
+	defer res.Body.Close()
+	if res.StatusCode != http.StatusOK {
+		return fmt.Errorf("/debug/pprof/profile returned %s", res.Status)
+	}
+	_, err = io.Copy(w, res.Body)
+	return err
 }

@@ -43,7 +43,7 @@ func measureScale(ctx context.Context, r *runner) (*Goals, error) {
 	if err != nil {
 		return new(Goals), err
 	}
-	ours, theirs, err := r.takeTurns(ctx, trials)
+	ours, theirs, err := r.takeTurns(ctx, trials, r.Bench.Runs)
 	return scaleGoals(ours, theirs), err
 }
 
@@ -145,7 +145,7 @@ func tryServing(ctx context.Context, o Options, name string, f figures) (fmt.Str
 }
 
 func scaleGoals(ours, theirs figures) *Goals {
-	const us = "µs per event"
+	const us = perEventUnit
 	theirs["thin"] = theirs["live"] // it has only the embedded store
 	t := speedTable{new(Goals), ours, theirs}
 	t.relative("a year into weir up: CPU", us, "year", goalYear)

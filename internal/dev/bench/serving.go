@@ -88,7 +88,7 @@ func RunServing(ctx context.Context, o Options) (s Serving, err error) {
 		err := in.flush(ctx)
 		s.Events = in.sent - sentFrom
 		s.Rate = float64(s.Events) / time.Since(start.Add(o.Warm)).Seconds()
-		if err := errors.Join(err, <-profiled, in.server.awaitEvents(ctx, o, in.sent)); err != nil {
+		if err := errors.Join(err, profiled(), in.server.awaitEvents(ctx, o, in.sent)); err != nil {
 			return 0, err
 		}
 		err = in.server.awaitStatus(ctx, func(s status) bool { return s.lag() < inFlight })

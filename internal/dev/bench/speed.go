@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -40,8 +42,14 @@ type trial struct {
 	run     func(ctx context.Context, o Options, name string, f figures) (fmt.Stringer, error)
 }
 
-// isCompared reports whether the other version runs a trial too. W is for the comparison with Kafka Streams.
-func (t trial) isCompared() bool { return t.options.Metrics != "w" && !t.options.NeedsThisVersion }
+// profilesIn returns the folder for the profiles of a version in a round. Only the first round has any, because
+// profiling adds some CPU.
+func (t trial) profilesIn(round int, version string) string {
+	if round > 0 || t.options.Profiles == "" {
+		return ""
+	}
+	return filepath.Join(t.options.Profiles, strings.NewReplacer(" × ", "-", " ", "-").Replace(t.name), version)
+}
 
 // measureSpeed measures scaling and delay, with the built-in metrics and rules. Single runs vary by more than most
 // gaps, so it repeats them in rounds, and returns a table of the medians of those that it completed.
@@ -50,19 +58,23 @@ func measureSpeed(ctx context.Context, r *runner) (*Goals, error) {
 	if err != nil {
 		return new(Goals), err
 	}
-	ours, theirs, err := r.takeTurns(ctx, trials)
+	ours, theirs, err := r.takeTurns(ctx, trials, r.Bench.Runs)
 	return speedGoals(ours, theirs), err
 }
 
 // takeTurns runs the trials in rounds, on this version and on the one beside it. It stops at the first error.
-func (r *runner) takeTurns(ctx context.Context, trials []trial) (ours, theirs figures, err error) {
+func (r *runner) takeTurns(ctx context.Context, trials []trial, rounds int) (ours, theirs figures, err error) {
 	ours, theirs = figures{}, figures{}
-	for round := 0; round < r.Bench.Runs && err == nil; round++ {
+	for round := 0; round < rounds && err == nil; round++ {
 		for _, t := range trials {
 			other := t
 			other.options.Binary = r.Bench.Beside
+			other.options.Peers = nil
+			t.options.Profiles = t.profilesIn(round, "this")
+			other.options.Profiles = other.profilesIn(round, "other")
+
 			turns := []func() error{func() error { return r.try(ctx, t, "", ours) }}
-			if r.Bench.Beside != "" && t.isCompared() {
+			if r.Bench.Beside != "" && !t.options.NeedsThisVersion {
 				turns = append(turns, func() error { return r.try(ctx, other, ", other version", theirs) })
 			}
 			if round%2 == 1 {
@@ -109,6 +121,7 @@ func (r *runner) trials() (all []trial, err error) {
 	builtIn.Idle, builtIn.Partitions = false, manyPartitions*builtIn.Partitions
 	all = append(all, trial{"many partitions", builtIn, tryLive})
 	if len(w.Peers) > 0 && w.Peers[0].name == KafkaStreams("").name {
+		w.NeedsThisVersion = true // W is only for the comparison with Kafka Streams
 		for _, w.Instances = range instanceCounts {
 			all = append(all, trial{onInstances("W", w.Instances), w, tryLive},
 				trial{onInstances("Kafka Streams", w.Instances), w, tryPeer})

@@ -37,7 +37,7 @@ type Options struct {
 	Floor      bool     // also run Floor on the same events
 	Duties     bool     // also measure the floor with each Duty
 	Peers      []Peer   // other programs that process W's backlog
-	Served     bool     // after the backlog, also measure a view server that is filled from it
+	Served     bool     // also measure a view server until it has stored all orders of W
 	Env        []string // more settings for the instances and view servers
 	// Rules and MetricsFile are the files of the children. If they are empty, each version uses its built-in ones.
 	Rules, MetricsFile string
@@ -63,8 +63,10 @@ type Throughput struct {
 	FloorCPU            time.Duration   // of Floor on the same events; 0: it did not run
 	DutiesCPU           []time.Duration // of Floor with one Duty more each, with Options.Duties
 	ServerCPU           time.Duration   // of a view server, with Options.Served
-	Peers               []PeerResult    // of Options.Peers on the same events
-	Pause               time.Duration   // the longest of any partition, with Options.Takeover
+	ServerPeakBytes     int64
+	ServerCounts        Counts        // per event
+	Peers               []PeerResult  // of Options.Peers on the same events
+	Pause               time.Duration // the longest of any partition, with Options.Takeover
 	Commits, Aborts     float64
 	Changelog, Deltas   float64
 	OrderRows, CellRows int
@@ -86,6 +88,10 @@ func (t Throughput) String() string {
 	if t.FloorCPU > 0 {
 		others = fmt.Sprintf(" floor_cpu_us_per_event=%.2f to_floor=%.2f",
 			perEvent(t.FloorCPU, float64(t.Events)), t.CPU.Seconds()/t.FloorCPU.Seconds())
+	}
+	if t.ServerCPU > 0 {
+		others += fmt.Sprintf(" serve_cpu_us_per_event=%.2f serve_peak_mb=%d %s", t.perEvent(t.ServerCPU),
+			t.ServerPeakBytes>>20, t.ServerCounts)
 	}
 	for _, p := range t.Peers {
 		others += fmt.Sprintf(" %s_cpu_us_per_event=%.2f", p.name, t.perEvent(p.CPU))
@@ -161,7 +167,7 @@ func RunThroughput(ctx context.Context, o Options) (Throughput, error) {
 		return t, err
 	}
 	if o.Served {
-		if t.ServerCPU, err = o.fillServer(ctx, prefix); err != nil {
+		if err := t.fillServer(ctx, o, prefix); err != nil {
 			return t, err
 		}
 	}
@@ -178,19 +184,27 @@ func RunThroughput(ctx context.Context, o Options) (Throughput, error) {
 	return t, nil
 }
 
-// fillServer returns the CPU time that a new view server takes to copy the tables and store all facts.
-func (o *Options) fillServer(ctx context.Context, prefix string) (time.Duration, error) {
+// fillServer measures a new view server until it has copied the tables, and stored the facts of all of W's orders.
+func (t *Throughput) fillServer(ctx context.Context, o Options, prefix string) error {
 	ctx, cancel := context.WithTimeout(ctx, o.timeLimit())
 	defer cancel()
-	server, err := o.startServer(ctx, prefix)
-	if server == nil {
-		return 0, err
+	server, err := o.launchServer(prefix)
+	if err != nil {
+		return err
+	}
+
+	profiled := server.profile(ctx, o.Profiles, "fill")
+	err = awaitReadyWithin(ctx, server, o.timeLimit())
+	if err == nil {
+		err = errors.Join(server.checkFacts(ctx, newWorkload().start, o.Orders), profiled())
 	}
 	if err == nil {
-		err = server.awaitFacts(ctx)
+		t.ServerCounts, err = children{server}.countsPer(ctx, t.Events)
 	}
-	cpu, _, stopErr := server.stop()
-	return cpu, errors.Join(err, stopErr)
+
+	var stopErr error
+	t.ServerCPU, t.ServerPeakBytes, stopErr = server.stop()
+	return errors.Join(err, stopErr)
 }
 
 // storedBytes returns the size of the tables that grow with the orders. The metrics table grows with time instead.
@@ -250,7 +264,7 @@ func (t *Throughput) follow(ctx context.Context, adm *kadm.Client, all children,
 					}
 				}
 				if quiet == settledLooks { // still at the end: nothing came after
-					return <-profiled
+					return profiled()
 				}
 			} else {
 				quiet = 0
