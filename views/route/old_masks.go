@@ -8,8 +8,8 @@ import (
 	"strings"
 	"sync"
 
+	"weir/internal/support/marks"
 	"weir/topology/access"
-	"weir/topology/erasure"
 	"weir/topology/event"
 	"weir/topology/rule"
 	"weir/views/personal"
@@ -34,14 +34,13 @@ func (p *Privacy) erasures() erasures {
 	if p.Mask.Erasures == nil || p.Mask.IsStored == nil {
 		return erasures{}
 	}
-	marks, ever, err := p.Mask.Erasures()
-	return erasures{p.Mask, marks, ever || err != nil}
+	recent, ever, err := p.Mask.Erasures()
+	return erasures{p.Mask, recent, ever || err != nil}
 }
 
 // isErased reports whether a value is known to be erased, and hasn't come back with new events.
 func (e erasures) isErased(ctx context.Context, value string) bool {
-	isMarked := e.marks[erasure.Fingerprint("customer:"+value)] != 0 || e.marks[erasure.Fingerprint("email:"+value)] != 0
-	return isMarked && !e.IsStored(ctx, value)
+	return marks.Has(e.marks, value) && !e.IsStored(ctx, value)
 }
 
 func (e erasures) mayBeErased(ctx context.Context, value string) bool {

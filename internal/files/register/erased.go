@@ -2,9 +2,9 @@ package register
 
 import (
 	"regexp"
-	"slices"
 	"strings"
 
+	"weir/internal/support/marks"
 	"weir/topology/erasure"
 	"weir/views/imports"
 )
@@ -31,9 +31,9 @@ func (s *Service) withoutErased(files []imports.FileInfo) func(text string) stri
 			}
 		}
 	}
-	var marks map[string]int64
+	var recent map[string]int64
 	if s.Erasures != nil {
-		marks, _, _ = s.Erasures() // without the table, the next erasure of that customer finds the name
+		recent, _, _ = s.Erasures() // without the table, the next erasure of that customer finds the name
 	}
 	var steps []func(string) string
 	for _, f := range files {
@@ -41,7 +41,7 @@ func (s *Service) withoutErased(files []imports.FileInfo) func(text string) stri
 			steps = append(steps, strings.NewReplacer(name, name, f.Name, name).Replace)
 			continue
 		}
-		for _, id := range markedIn(f.Name, marks) {
+		for _, id := range markedIn(f.Name, recent) {
 			if r, err := erasure.New(id, "", s.Now()); err == nil {
 				steps = append(steps, Without(r))
 			}
@@ -61,17 +61,15 @@ var words = regexp.MustCompile(`[\pL\pN]+`)
 const maxWords = 64
 
 // markedIn returns the erased ids in a file's name.
-func markedIn(name string, marks map[string]int64) (ids []string) {
-	if len(marks) == 0 {
+func markedIn(name string, recent map[string]int64) (ids []string) {
+	if len(recent) == 0 {
 		return nil
 	}
 	spans := words.FindAllStringIndex(name, maxWords)
 	for i, first := range spans {
 		for _, last := range spans[i:] {
 			id := name[first[0]:last[1]]
-			if slices.ContainsFunc([]string{"customer:", "email:"}, func(kind string) bool {
-				return marks[erasure.Fingerprint(kind+id)] != 0
-			}) {
+			if marks.Has(recent, id) {
 				ids = append(ids, id)
 			}
 		}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"weir/internal/support/marks"
 	"weir/processors/orders"
 	"weir/topology/erasure"
 	"weir/topology/table"
@@ -14,9 +15,9 @@ import (
 
 // subject is whom an event is about. It names people only by the hashes that marks of erasures have.
 type subject struct {
-	orderID         string
-	customer, email string // may be empty
-	atMs            int64  // the earlier of its event time and its arrival
+	orderID string
+	person  marks.Person
+	atMs    int64 // the earlier of its event time and its arrival
 }
 
 func (r *record) subject(i int, orderID string) subject {
@@ -27,12 +28,7 @@ func (r *record) subject(i int, orderID string) subject {
 	}
 
 	s.orderID, s.atMs = orderID, min(s.atMs, int64(p.event.At))
-	if id := p.event.CustomerID; id != "" {
-		s.customer = erasure.Fingerprint("customer:" + id)
-	}
-	if hash := p.event.EmailHash; hash != "" {
-		s.email = erasure.Fingerprint("email:" + hash)
-	}
+	s.person = marks.PersonOf(p.event.CustomerID, p.event.EmailHash)
 	return s
 }
 
@@ -48,21 +44,21 @@ type erasures struct {
 // manyMarks is the number of marks from which the oldest may have been dropped early.
 const manyMarks = 10_000
 
-func newErasures(marks map[string]int64, ever bool, now time.Time) erasures {
-	e := erasures{ever: ever, marks: marks, forgottenMs: now.Add(-erasure.MarksLast).UnixMilli()}
+func newErasures(recent map[string]int64, ever bool, now time.Time) erasures {
+	e := erasures{ever: ever, marks: recent, forgottenMs: now.Add(-erasure.MarksLast).UnixMilli()}
 	e.latestMs = e.forgottenMs
-	for _, atMs := range marks {
+	for _, atMs := range recent {
 		e.latestMs = max(e.latestMs, atMs)
 	}
-	if len(marks) >= manyMarks {
+	if len(recent) >= manyMarks {
 		e.forgottenMs = e.latestMs
 	}
 	return e
 }
 
 func (s *service) erasures() (erasures, error) {
-	marks, ever, err := s.Tables.Orders.Erasures()
-	e := newErasures(marks, ever, time.Now())
+	recent, ever, err := s.Tables.Orders.Erasures()
+	e := newErasures(recent, ever, time.Now())
 	e.order = s.Tables.Orders.Get
 	return e, err
 }
@@ -72,10 +68,8 @@ func (e *erasures) cover(s subject) (bool, error) {
 	if !e.ever {
 		return false, nil
 	}
-	for _, person := range []string{s.customer, s.email} {
-		if atMs, isMarked := e.marks[person]; isMarked && s.atMs <= atMs {
-			return true, nil
-		}
+	if erasedMs := s.person.ErasedAt(e.marks); erasedMs != 0 && s.atMs <= erasedMs {
+		return true, nil
 	}
 
 	row, _, err := e.order(s.orderID)
@@ -86,7 +80,7 @@ func (e *erasures) cover(s subject) (bool, error) {
 		return true, nil
 	case row != nil && isSameOrder(row, s):
 		return false, nil
-	case s.customer != "":
+	case s.person.Customer != "":
 		return s.atMs <= e.forgottenMs, nil
 	}
 	return s.atMs <= e.latestMs, nil
@@ -96,5 +90,5 @@ func (e *erasures) cover(s subject) (bool, error) {
 // and has expired.
 func isSameOrder(row *table.Order, s subject) bool {
 	return len(row.Entries) > 0 && s.atMs >= row.Entries[0].AtMs-time.Hour.Milliseconds() &&
-		(s.customer == "" || s.customer == erasure.Fingerprint("customer:"+row.CustomerId))
+		(s.person.Customer == "" || s.person.Customer == marks.PersonOf(row.CustomerId, "").Customer)
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"weir/internal/support/marks"
 	"weir/topology/erasure"
 	"weir/topology/event"
 	"weir/topology/table"
@@ -48,13 +49,13 @@ func TestShortPartitionsLeaveTheirShareToLongOnes(t *testing.T) {
 func TestRecordsThatMayNameAnErasedCustomerAreCovered(t *testing.T) {
 	now := time.Now()
 	daysAgo := func(n int) int64 { return now.AddDate(0, 0, -n).UnixMilli() }
-	ann, bob := erasure.Fingerprint("customer:ann"), erasure.Fingerprint("customer:bob")
+	ann, bob := marks.PersonOf("ann", ""), marks.PersonOf("bob", "")
 	placed := []*table.Entry{{AtMs: daysAgo(20)}}
 	rows := map[string]*table.Order{
 		"erased": {CustomerId: table.StandPrefix + "abcdefghijklmnopqrstuvwxyz", Entries: placed},
 		"bobs":   {CustomerId: "bob", Entries: placed},
 	}
-	e := newErasures(map[string]int64{ann: daysAgo(2)}, true, now)
+	e := newErasures(map[string]int64{erasure.Fingerprint("customer:ann"): daysAgo(2)}, true, now)
 	e.order = func(id string) (*table.Order, int32, error) { return rows[id], 0, nil }
 
 	for name, c := range map[string]struct {
@@ -63,12 +64,12 @@ func TestRecordsThatMayNameAnErasedCustomerAreCovered(t *testing.T) {
 	}{
 		"an event of an erased order":           {subject{orderID: "erased", atMs: daysAgo(0)}, true},
 		"an event of another's order":           {subject{orderID: "bobs", atMs: daysAgo(20)}, false},
-		"an erased payer of that order":         {subject{orderID: "bobs", customer: ann, atMs: daysAgo(3)}, true},
+		"an erased payer of that order":         {subject{orderID: "bobs", person: ann, atMs: daysAgo(3)}, true},
 		"an expired order that had its id":      {subject{orderID: "bobs", atMs: daysAgo(300)}, true},
-		"a login before the erasure":            {subject{customer: ann, atMs: daysAgo(3)}, true},
-		"a login of the returning customer":     {subject{customer: ann, atMs: daysAgo(1)}, false},
-		"another's login":                       {subject{customer: bob, atMs: daysAgo(3)}, false},
-		"a login from before the oldest mark":   {subject{customer: bob, atMs: daysAgo(8)}, true},
+		"a login before the erasure":            {subject{person: ann, atMs: daysAgo(3)}, true},
+		"a login of the returning customer":     {subject{person: ann, atMs: daysAgo(1)}, false},
+		"another's login":                       {subject{person: bob, atMs: daysAgo(3)}, false},
+		"a login from before the oldest mark":   {subject{person: bob, atMs: daysAgo(8)}, true},
 		"an invalid record before the erasure":  {subject{atMs: daysAgo(3)}, true},
 		"an invalid record after every erasure": {subject{atMs: daysAgo(1)}, false},
 	} {
