@@ -227,7 +227,7 @@ func (a *answer) tag(revision string) string {
 	return strconv.Quote(RevisionOf(revision) + "-" + sum)
 }
 
-// hash leaves out the parts of the body that only tell the time. With them, no tag would ever match.
+// hash leaves out the fields that change with the clock rather than the data. With them, no tag would ever match.
 func (a *answer) hash() uint64 {
 	body, h := a.body.Bytes(), xxhash.New()
 	if len(a.clocks) > 0 && len(body) > 0 {

@@ -59,8 +59,8 @@ type Op struct {
 	Queued bool
 	// Follows says when live push asks a GET route again. By default, it does so every few seconds.
 	Follows Follows
-	// Clocks lists the response's fields that only tell the time, such as "as_of features.to". Live push sends them along
-	// with other changes, and the ETag leaves them out. Those of meta needn't be listed.
+	// Clocks lists the response's fields that change with the clock, such as "as_of features.to". Live push sends them
+	// along with other changes, and the ETag leaves them out. Those of meta needn't be listed.
 	Clocks string
 	// Reveals lists where a mask stands for its value, such as "id" or "q entity". These are parameters with which the
 	// route looks up a person or card, or "body" if the handler reveals masks itself. Any other mask is plain text. The
