@@ -2,7 +2,6 @@ package broker
 
 import (
 	"encoding/binary"
-	"errors"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kbin"
@@ -18,16 +17,6 @@ const (
 
 	attrCodec = 0x07
 )
-
-// newDecompressor returns a decompressor that stops at maxUnpacked. franz-go only builds a limited one for a client.
-func newDecompressor() (kgo.Decompressor, error) {
-	cl, err := kgo.NewClient(kgo.MaxDecompressBatchBytes(maxUnpacked), kgo.DisableClientMetrics()) // it never connects
-	if err != nil {
-		return nil, err
-	}
-	defer cl.Close()
-	return cl.OptValue(kgo.WithDecompressor).(kgo.Decompressor), nil
-}
 
 // reviewProduce refuses the batches that readers couldn't read. kfake checks only a batch's header, and trusts its
 // number of records, even a negative one.
@@ -97,20 +86,8 @@ func (c *batchChecker) check(raw []byte) *refusal {
 		return refuse(kerr.InvalidRecord, "all batches of a transactional request must have the same producer and epoch")
 	}
 
-	records := raw[batchHeader:]
-	if codec := kgo.CompressionCodecType(b.attributes & attrCodec); codec != kgo.CodecNone {
-		c.gate.unpacking.Lock()
-		defer c.gate.unpacking.Unlock()
-		var err error
-		records, err = c.gate.decompressor.Decompress(records, codec)
-		if errors.Is(err, kgo.ErrMaxDecompress) {
-			return refuse(kerr.MessageTooLarge, "the batch unpacks to more than %d MiB; send smaller batches",
-				maxUnpacked>>20)
-		} else if err != nil {
-			return refuse(kerr.InvalidRecord, "the batch can't be decompressed: %v", err)
-		}
-	}
-	if why := checkRecords(records, b.records); why != nil {
+	codec := kgo.CompressionCodecType(b.attributes & attrCodec)
+	if why := c.gate.unpacker.check(raw[batchHeader:], codec, b.records); why != nil {
 		return why
 	}
 	c.writer = &producerEpoch{b.producer, b.producerEpoch}

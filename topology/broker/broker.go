@@ -195,7 +195,7 @@ func Start(cfg Config) (_ *Broker, err error) {
 	hideAborted(h)
 	watchRebalances(h)
 	ln.gate.cluster, ln.gate.transactions = b.cluster, b.txns
-	if ln.gate.decompressor, err = newDecompressor(); err != nil {
+	if ln.gate.unpacker, err = newUnpacker(); err != nil {
 		return nil, fmt.Errorf("broker: %w", err)
 	}
 	ln.open() // no client is served before the watch is on

@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kfake"
-	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -36,12 +35,12 @@ type gate struct {
 	log       *slog.Logger
 	conns     atomic.Int64
 	receiving atomic.Int64
-	unpacking sync.Mutex // held while a request or a batch may take many times its own size in memory
+	decoding  sync.Mutex // held while a request may take many times its own size in memory
 
 	// These are set before the listener opens.
 	cluster      *kfake.Cluster
 	transactions *txnLog // nil without a data folder
-	decompressor kgo.Decompressor
+	unpacker     *unpacker
 
 	mu   sync.Mutex
 	last time.Time

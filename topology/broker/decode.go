@@ -49,8 +49,8 @@ func (g *gate) decode(frame []byte) (req kmsg.Request, header []byte, err error)
 	}
 
 	if len(frame) > smallRequest {
-		g.unpacking.Lock()
-		defer g.unpacking.Unlock()
+		g.decoding.Lock()
+		defer g.decoding.Unlock()
 	}
 	err = countEntries(req, r)
 	if err == nil {
