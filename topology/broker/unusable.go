@@ -11,6 +11,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"weir/topology/spelling"
 	"weir/topology/statefile"
 )
 
@@ -152,4 +153,4 @@ func hasOversizedString(entry []byte) bool {
 }
 
 // shorten cuts a client's text to a length that suits a log.
-func shorten(text string) string { return text[:min(len(text), 80)] }
+func shorten(text string) string { return spelling.Shorten(text, 80) }
