@@ -149,7 +149,7 @@ func (b *Baseline) learn(h historyQuery, c *calendar, past span, overall []query
 		r := read[labelsKey(s.Labels)]
 		r.events.sumHours()
 		r.amounts.sumHours()
-		r.minutes.sumMinutes(yesterday.from)
+		r.minutes.sumMinutes()
 		f := newForecast(c, new(r.events), nil)
 		if f.daysToLearn() > 0 || f.weekly == 0 {
 			continue

@@ -10,7 +10,7 @@
 //
 //	calendar.go     time in minutes; the shop's week, holidays and excluded periods
 //	imports.go      the gap between imported history and the live feed
-//	totals.go       running totals of hours and minutes
+//	totals.go       running totals of hours and minutes; running.go: stores them compactly
 //	week.go         learns what each hour of the week brings
 //	forecast.go     the week at the current pace, and how far the shop strays from it
 //	surprise.go     how unlikely a count, a share or a mean is

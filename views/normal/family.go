@@ -159,7 +159,7 @@ func (f *family) readMinutes(src query.Metrics, from, at minute) error {
 	s := span{max(f.whole.events.split, min(from, f.read).floor(1)), at.ceil(1)}
 	f.read = s.to
 	f.eachTotals(func(t *totals) { t.clearMinutes(s) })
-	defer f.eachTotals(func(t *totals) { t.sumMinutes(s.from) })
+	defer f.eachTotals((*totals).sumMinutes)
 	switch err := f.addRows(src, "1m", s, (*totals).addMinute); {
 	case err != nil:
 		return err

@@ -21,7 +21,7 @@ type forecast struct {
 	week        *week
 	weekly      float64    // events in a week
 	busiest     float64    // events in the busiest hour
-	curve       []float64  // running total of the week over the calendar's hours
+	curve       []float64  // running total of the week before every curveStep-th hour of the calendar
 	paces       []float64  // the usual pace at the start of each day of the history, and at its end
 	variance    [3]float64 // relative variance beyond chance, over each of varianceSpans
 	batch       float64    // how many events come together, such as the lines of an order
@@ -44,12 +44,24 @@ func newForecast(c *calendar, events *totals, larger *week) *forecast {
 	}
 	f.week = learnWeek(&seen, larger)
 	f.weekly = sum(f.week[:])
-	f.curve = make([]float64, len(c.hours)+1)
-	for i, h := range c.hours {
-		f.curve[i+1] = f.curve[i] + f.week[h.slot]
+	f.curve = make([]float64, len(c.hours)/curveStep+1)
+	for i := 1; i < len(f.curve); i++ {
+		_, f.curve[i] = f.curveAround(i*curveStep - 1)
 	}
 	f.learnPaces()
 	return f
+}
+
+// curveStep trades a few additions for memory: a model has hundreds of forecasts, each over eight weeks.
+const curveStep = 6
+
+// curveAround returns the week's running total before and after hour i of the calendar.
+func (f *forecast) curveAround(i int) (before, after float64) {
+	after = f.curve[i/curveStep]
+	for _, h := range f.calendar.hours[i-i%curveStep : i+1] {
+		before, after = after, after+f.week[h.slot]
+	}
+	return before, after
 }
 
 // daysToLearn returns how many more days of history the forecast needs. A holiday counts as history, but
@@ -68,13 +80,14 @@ func (f *forecast) curveBefore(m minute) float64 {
 	c := f.calendar
 	i := c.index(m)
 	part := float64(max(0, min(1, (m-c.past.from)/hour-minute(i))))
-	this := f.curve[i+1] - f.curve[i]
+	before, after := f.curveAround(i)
+	this := after - before
 	if part == 0 || this == 0 {
-		return f.curve[i]
+		return before
 	}
 	slot := c.hours[i].slot
 	left, right := this+f.week[(slot+hoursInWeek-1)%hoursInWeek], this+f.week[(slot+1)%hoursInWeek]
-	return f.curve[i] + this*part*(2*left+(right-left)*part)/(left+right)
+	return before + this*part*(2*left+(right-left)*part)/(left+right)
 }
 
 // typical returns what the week brings in s, whatever the pace.
@@ -99,7 +112,8 @@ func (f *forecast) learnPaces() {
 	for m := f.began; m < c.past.to; m += hour {
 		if i := c.index(m); !c.hours[i].excluded {
 			actual[i/24] += f.events.in(span{m, m + hour})
-			expected[i/24] += f.curve[i+1] - f.curve[i]
+			before, after := f.curveAround(i)
+			expected[i/24] += after - before
 		}
 	}
 	for d := range days + 1 {

@@ -49,7 +49,7 @@ func TestTotalsEqualPlainSums(t *testing.T) {
 			values[int(m)] = float64(rng.IntN(5))
 			all.addMinute(m, values[int(m)])
 		}
-		all.sumMinutes(again.from)
+		all.sumMinutes()
 		s := all.align(span{minute(rng.IntN(int(end))), end - 0.5})
 		if got, want := all.in(s), sum(values[int(s.from):int(end)]); got != want {
 			t.Fatalf("%v: got %v, want %v", s, got, want)

@@ -10,8 +10,8 @@ import (
 // `split`, and for each minute from there on. Earlier times are rounded down to whole hours.
 type totals struct {
 	start, split minute
-	hours        []float64   // hours[i] is the total before hour i
-	minutes      []float64   // minutes[i] is the total from `split` to minute i after it
+	hours        *running    // from `start` on
+	minutes      *running    // from `split` on
 	deducted     []deduction // oldest first
 }
 
@@ -23,36 +23,28 @@ type deduction struct {
 
 // newTotals returns empty totals for the whole hours of s.
 func newTotals(s span) totals {
-	return totals{start: s.from, split: s.to, hours: make([]float64, int(s.length()/hour)+1), minutes: []float64{0}}
+	return totals{start: s.from, split: s.to, hours: &running{openLength: int(s.length() / hour)}, minutes: new(running)}
 }
 
 // addHour adds to the hour that starts at m. Call sumHours after the last one.
-func (t *totals) addHour(m minute, v float64) { t.hours[int((m-t.start)/hour)+1] += v }
+func (t *totals) addHour(m minute, v float64) { t.hours.add(int((m-t.start)/hour), v) }
 
-func (t *totals) sumHours() { accumulate(t.hours) }
+func (t *totals) sumHours() { t.hours.sum() }
 
 // clearMinutes forgets everything from the start of s, and makes room for its minutes.
-func (t *totals) clearMinutes(s span) {
-	t.minutes = append(t.minutes[:int(s.from-t.split)+1], make([]float64, int(s.length()))...)
-}
+func (t *totals) clearMinutes(s span) { t.minutes.reopen(int(s.from-t.split), int(s.length())) }
 
 // addMinute adds to a minute that was cleared. Call sumMinutes after the last one.
-func (t *totals) addMinute(m minute, v float64) { t.minutes[int(m-t.split)+1] += v }
+func (t *totals) addMinute(m minute, v float64) { t.minutes.add(int(m-t.split), v) }
 
-func (t *totals) sumMinutes(from minute) { accumulate(t.minutes[int(from-t.split):]) }
-
-func accumulate(values []float64) {
-	for i := 1; i < len(values); i++ {
-		values[i] += values[i-1]
-	}
-}
+func (t *totals) sumMinutes() { t.minutes.sum() }
 
 // before returns the total before m. A minute that has begun counts with all that it has so far.
 func (t *totals) before(m minute) float64 {
 	if m < t.split {
-		return t.hours[max(0, int((m-t.start)/hour))]
+		return t.hours.before(max(0, int((m-t.start)/hour)))
 	}
-	total := t.hours[len(t.hours)-1] + t.minutes[min(int(math.Ceil(float64(m-t.split))), len(t.minutes)-1)]
+	total := t.hours.before(t.hours.length) + t.minutes.before(int(math.Ceil(float64(m-t.split))))
 	if t.deducted != nil {
 		total -= t.deductedBefore(m)
 	}
