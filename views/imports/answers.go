@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"weir/internal/files/crosscheck"
 	"weir/topology/event"
@@ -119,7 +120,10 @@ func (a *Answers) Flags() (all []string) {
 	return all
 }
 
-var storeName = regexp.MustCompile(`^[\pL\pN][\pL\pM\pN._/-]{0,63}$`)
+// storeName leaves the length to maxStoreName, because a counted repeat of these classes takes 1.4 MB of memory.
+var storeName = regexp.MustCompile(`^[\pL\pN][\pL\pM\pN._/-]*$`)
+
+const maxStoreName = 64 // characters
 
 // SetColumn records a correction of the form field=column.
 func (a *Answers) SetColumn(text string) error {
@@ -149,7 +153,7 @@ func (a *Answers) Check() (err error) {
 	if _, err := time.LoadLocation(a.TimeZone); err != nil || a.TimeZone == "Local" {
 		return fmt.Errorf("--time-zone: unknown time zone %.100q (example: Europe/Berlin)", a.TimeZone)
 	}
-	if a.Store != "" && !storeName.MatchString(a.Store) {
+	if a.Store != "" && (utf8.RuneCountInString(a.Store) > maxStoreName || !storeName.MatchString(a.Store)) {
 		return fmt.Errorf("--store: expected up to 64 letters, digits, dots and dashes, got %.100q", a.Store)
 	}
 	if _, err := a.parse(); err != nil && a.areGiven() {
