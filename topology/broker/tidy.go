@@ -172,6 +172,9 @@ func (t *tidier) trimTopic(ctx context.Context, topic string, configs map[string
 	keepBytes := bound(configs["retention.bytes"], t.cfg.RetentionBytes)
 	// If nothing is young, kadm returns the ends from a second request. They may include records that have just arrived.
 	before := t.cluster.PartitionInfos(topic)
+	if !slices.ContainsFunc(before, func(p *kfake.PartitionInfo) bool { return p.HighWatermark-p.LogStartOffset > 1 }) {
+		return nil // the last record always stays, so a request would be in vain
+	}
 	var young kadm.ListedOffsets
 	if keep > 0 {
 		var err error

@@ -99,21 +99,34 @@ func (f *Follower) Await(ctx context.Context, every, timeout time.Duration, retr
 		defer cancel()
 		return f.load(ctx, cl)
 	}
-	var checkedAt time.Time
-	for seen := int64(0); retry.Pause(ctx, every); {
-		// A broker in this process announces new topics, which spares an idle `weir up` most checks.
-		count := created.Topics.Load()
-		if f.Kafka.Dial != nil && count == seen && time.Since(checkedAt) < checkEvery {
+
+	// A broker in this process announces new topics, so checks without an announcement can become rare.
+	gaps := retry.Growing{First: checkEvery, Longest: unannouncedEvery}
+	var seen int64
+	var checkAt time.Time
+	for now := range retry.Ticks(ctx, every) {
+		if count := created.Topics.Load(); count != seen {
+			seen = count
+			gaps.Reset()
+		} else if f.Kafka.Dial != nil && now.Before(checkAt) {
 			continue
 		}
-		seen, checkedAt = count, time.Now()
+		checkAt = now.Add(gaps.Next() - every/2) // ticks are never exactly on time
+
 		err := load()
 		if err == nil || ctx.Err() != nil || !errors.Is(err, kerr.UnknownTopicOrPartition) && !retryable(err) {
 			return err
 		}
+		if !errors.Is(err, kerr.UnknownTopicOrPartition) {
+			gaps.Reset() // the topic may exist, and then no announcement follows
+			checkAt = now
+		}
 	}
 	return ctx.Err()
 }
+
+// unannouncedEvery is the longest time between two checks for a missing topic of the embedded broker.
+const unannouncedEvery = time.Minute
 
 // Run follows the topic from where Load stopped, until ctx ends. It logs errors and retries.
 func (f *Follower) Run(ctx context.Context) error {

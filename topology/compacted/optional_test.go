@@ -15,6 +15,7 @@ import (
 
 	"weir/internal/dev/testkit/tier"
 	"weir/topology/client"
+	"weir/topology/internal/created"
 )
 
 func TestOneConnectionWaitsForAMissingTopic(t *testing.T) {
@@ -61,6 +62,30 @@ func TestOneConnectionWaitsForAMissingTopic(t *testing.T) {
 		cancel()
 		if err := <-ended; err != nil {
 			t.Error(err)
+		}
+	})
+}
+
+func TestChecksForAMissingTopicBecomeRareOnTheEmbeddedBroker(t *testing.T) {
+	tier.Virtual(t, func(t *testing.T) {
+		cluster, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.ListenFn(tier.Net(t).Listen))
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer cluster.Close()
+		var checks atomic.Int64
+		cluster.ControlKey(kmsg.Metadata.Int16(), func(kmsg.Request) (kmsg.Response, error, bool) {
+			checks.Add(1)
+			return nil, nil, false
+		})
+		f := Follower{Kafka: client.Config{Brokers: cluster.ListenAddrs(), Dial: tier.Net(t).DialContext}, Topic: "tokens"}
+		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
+		defer cancel()
+
+		announced := created.Topics.Load() // by the brokers of other tests
+		_ = f.Await(ctx, time.Second/2, readTimeout, func(error) bool { return true })
+		if n := checks.Load(); n > 40 && created.Topics.Load() == announced {
+			t.Errorf("%d requests in five minutes", n)
 		}
 	})
 }

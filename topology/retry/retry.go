@@ -21,15 +21,23 @@ func Pause(ctx context.Context, d time.Duration) bool {
 }
 
 // Ticks yields the time once in each interval, until ctx ends. Like a time.Ticker, it drops ticks if the loop is slow.
+//
+// Waking a process costs more than most periodic checks, so all loops tick together: on whole seconds of the wall
+// clock, or on multiples of a shorter interval. The first tick may therefore come up to a second early.
 func Ticks(ctx context.Context, interval time.Duration) iter.Seq[time.Time] {
 	return func(yield func(time.Time) bool) {
-		t := time.NewTicker(interval)
+		start := time.Now()
+		due := start.Add(start.Truncate(min(interval, time.Second)).Sub(start) + interval) // keeps the monotonic clock
+		t := time.NewTimer(time.Until(due))
 		defer t.Stop()
+
 		for {
 			select {
 			case <-ctx.Done():
 				return
 			case now := <-t.C:
+				due = due.Add(time.Since(due).Truncate(interval) + interval)
+				t.Reset(time.Until(due))
 				if !yield(now) {
 					return
 				}
