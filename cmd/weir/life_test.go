@@ -22,6 +22,13 @@ func TestLife(t *testing.T) {
 	lifetest.Play(t, "testdata/life/"+scenario, setup, runInLife)
 }
 
+func TestAQuietWeirIsQuiet(t *testing.T) {
+	tier.Slow(t)
+	longForm(t)
+	t.Parallel()
+	lifetest.Play(t, "testdata/life/quiet", lifetest.OwnEvents, runInLife)
+}
+
 func TestThreeFraudstersFromCheckoutToTheWeeklyReport(t *testing.T) {
 	tier.Slow(t)
 	longForm(t)

@@ -28,5 +28,6 @@
 //	past.go         checks that its days that are over don't change
 //	weir.go         starts weir and calls its API
 //	vitals.go       the steps for the monitors on weir itself
+//	quiet.go        limits what weir does without events
 //	silences.go     silences incidents
 package lifetest

@@ -35,6 +35,7 @@ var steps = map[string]func(l *life, rest string){
 	"each part breaks":         (*life).breakEachPart,
 	"a wall screen is open":    (*life).openWall,
 	"days pass:":               (*life).skipDays,
+	"weir is quiet":            (*life).expectQuiet,
 
 	"the shop takes holds by webhook": (*life).takeHolds,
 	"order":                           (*life).checkOut,
