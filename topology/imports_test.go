@@ -30,7 +30,7 @@ var restricted = map[string][]string{
 	"github.com/lovoo/goka": {"topology/engine/*.go", "topology/groupspec/*.go", "processors/*/group.go", "views/*.go"},
 	"github.com/IBM/sarama": {"topology/engine/*.go"},
 	"github.com/syndtr/goleveldb": {"topology/engine/*.go", "topology/broker/lastrows.go",
-		"internal/dev/bench/duties.go", "internal/dev/bench/floor_run.go"},
+		"internal/figures/facts/store/runs.go", "internal/dev/bench/duties.go", "internal/dev/bench/floor_run.go"},
 	"github.com/prometheus/prometheus":        {"views/prom/*.go", "internal/dev/testkit/promtest/*.go"},
 	"github.com/twmb/franz-go/pkg/kfake":      {"topology/broker/*.go"},
 	"go.opentelemetry.io/otel":                {"topology/tracing/*.go"},

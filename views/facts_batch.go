@@ -3,6 +3,7 @@ package views
 import (
 	"bytes"
 	"encoding/json"
+	"slices"
 	"time"
 
 	"github.com/cespare/xxhash/v2"
@@ -49,7 +50,8 @@ func (b *factsBatch) add(r *kgo.Record, isArchived bool) {
 		}
 		key := batchKey{string(r.Key), r.Partition, isArchived}
 		i, b.index[key] = len(b.rows), len(b.rows)
-		b.rows = append(b.rows, batchRow{batchKey: key})
+		b.rows = slices.Grow(b.rows, 1)[:i+1]
+		b.rows[i] = batchRow{batchKey: key, value: b.rows[i].value[:0]} // the memory of an earlier batch's row
 	}
 	row := &b.rows[i]
 	row.wasErased = row.wasErased || r.Value == nil && isErased(row.value)
@@ -57,6 +59,22 @@ func (b *factsBatch) add(r *kgo.Record, isArchived bool) {
 	if row.value = append(row.value[:0], r.Value...); r.Value == nil {
 		row.value, b.needsArchive = nil, b.needsArchive || !isArchived
 	}
+}
+
+// empty removes the rows. A full batch keeps its memory, because the next one follows at once.
+func (b *factsBatch) empty() {
+	const keptBytes = 2 * batchBytes / batchOrders // of a row
+	if !b.isFull() {
+		*b = factsBatch{needsArchive: b.needsArchive}
+		return
+	}
+	for i := range b.rows {
+		if cap(b.rows[i].value) > keptBytes {
+			b.rows[i].value = nil
+		}
+	}
+	clear(b.index)
+	b.rows, b.bytes = b.rows[:0], 0
 }
 
 // Add puts a record into the batch or, if it is a note, into the checkpoint.
@@ -79,13 +97,15 @@ func (f *factsFeed) Add(r *kgo.Record) (isFull bool) {
 
 func isErased(row []byte) bool { return bytes.Contains(row, []byte(rows.StandPrefix)) }
 
-// apply stores and empties the batch, and returns the changes to rows, without their facts. While no order changes, it
-// rarely writes the checkpoint.
+// apply stores and empties the batch. Unless the store is still being filled, it returns the changes to rows, without
+// their facts. While no order changes, it rarely writes the checkpoint.
 func (f *factsFeed) apply() (changes []store.Change, err error) {
 	if len(f.batch.rows) == 0 && time.Since(f.savedAt) < factsCheckEvery {
 		return nil, nil
 	}
-	changes = make([]store.Change, 0, len(f.batch.rows))
+	if f.isComplete {
+		changes = make([]store.Change, 0, len(f.batch.rows))
+	}
 	each := func(yield func(*store.Change) bool) {
 		var c store.Change
 		var row batchRow
@@ -97,13 +117,15 @@ func (f *factsFeed) apply() (changes []store.Change, err error) {
 			if c.Replaced && (row.isArchived || row.wasErased || isErased(row.value)) {
 				f.at.noteErasure(time.Now())
 			}
-			if c.Facts, c.Derive = nil, nil; !row.isArchived {
+			if f.isComplete && !row.isArchived {
+				c.Facts, c.Derive = nil, nil
 				changes = append(changes, c)
 			}
 		}
 	}
 	err = f.store.ApplyEach(each, func() ([]byte, error) { return json.Marshal(&f.at) })
-	f.batch, f.savedAt = factsBatch{needsArchive: f.batch.needsArchive}, time.Now()
+	f.batch.empty()
+	f.savedAt = time.Now()
 	return changes, err
 }
 

@@ -334,11 +334,14 @@ func (f *factsFeed) commit(ctx context.Context, isCaughtUp bool) error {
 		f.isComplete, f.replaced, f.hasGaps = true, nil, false
 		f.isLoading = f.isLoading && f.orders.hasHistoryWaiting() && time.Since(f.movedAt) < factsRest
 	}
-	if f.changed != nil && wasComplete && len(changes) > 0 {
+	if f.changed != nil && len(changes) > 0 {
 		f.changed(changes) // first, so that whoever waits for the store finds them in its feed
 	}
 	if f.publish(); f.changed != nil && f.isComplete != wasComplete {
 		f.changed(nil)
+	}
+	if hasRows {
+		tasks.Wake(f.purger.hasNewKeys)
 	}
 	for more := hasRows; more && err == nil; {
 		if err = ctx.Err(); err == nil {

@@ -18,7 +18,8 @@ const (
 // factsPurger connects the feed with the goroutine that purges, so that the store stays current meanwhile.
 type factsPurger struct {
 	todo, done chan factsPurge
-	isBusy     bool // belongs to the feed
+	hasNewKeys chan struct{} // the same goroutine merges the index of links
+	isBusy     bool          // belongs to the feed
 }
 
 type factsPurge struct {
@@ -28,7 +29,8 @@ type factsPurge struct {
 }
 
 func newFactsPurger() factsPurger {
-	return factsPurger{todo: make(chan factsPurge, 1), done: make(chan factsPurge, 1)}
+	return factsPurger{todo: make(chan factsPurge, 1), done: make(chan factsPurge, 1),
+		hasNewKeys: make(chan struct{}, 1)}
 }
 
 // Purge asks the store to catch up, and then to remove all replaced values from its files. It doesn't wait, but reports
@@ -75,11 +77,19 @@ func (f *factsFeed) startPurge(id string) {
 	f.purger.todo <- factsPurge{id: id, erasures: f.at.Erasures, rebuilds: f.rebuilds.Load()}
 }
 
+// runPurges does the work that would hold up the feed for seconds, until ctx ends.
 func (f *factsFeed) runPurges(ctx context.Context) error {
 	for {
 		select {
 		case <-ctx.Done():
 			return nil
+		case <-f.purger.hasNewKeys:
+			err := f.store.MergeKeys(ctx)
+			if errors.Is(err, store.ErrDamaged) {
+				tasks.Wake(f.hurry) // the feed rebuilds the store
+			} else if err != nil && ctx.Err() == nil {
+				return err
+			}
 		case p := <-f.purger.todo:
 			err := f.store.Purge(ctx)
 			if p.failed = err != nil; p.failed && ctx.Err() == nil && !errors.Is(err, store.ErrDamaged) {

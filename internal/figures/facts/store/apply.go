@@ -43,6 +43,8 @@ func (s *Store) Apply(changes []Change, checkpoint []byte) error {
 // committed, so most of its orders go straight to files.
 func (s *Store) ApplyEach(changes iter.Seq[*Change], checkpoint func() ([]byte, error)) error {
 	return s.edit(func(e *edit) error {
+		e.keys = keyChangesPool.Get().(*keyChanges)
+		defer e.keys.release()
 		for c := range changes {
 			if err := e.update(c); err != nil {
 				return err
@@ -58,8 +60,24 @@ func (s *Store) ApplyEach(changes iter.Seq[*Change], checkpoint func() ([]byte, 
 		} else if data != nil {
 			e.batch[checkpointKey] = data
 		}
-		return e.trimOverlays(s.overlayOrders)
+		if err := e.trimOverlays(s.overlayOrders); err != nil {
+			return err
+		}
+		e.storePlaced()
+		return e.addRun()
 	})
+}
+
+// storePlaced adds the edit's orders to the batch, unless they have gone to files already.
+func (e *edit) storePlaced() {
+	for _, p := range e.placed {
+		if i, ok := locate(e.segments, p); ok && e.segments[i].isOverlay() {
+			g := e.segments[i]
+			if data := g.overlay[p.Serial-g.From]; data != nil {
+				e.batch[p.key(overlayPrefix)] = data
+			}
+		}
+	}
 }
 
 // update changes the origins of an id, and then decides which copy of each order counts.
@@ -161,7 +179,8 @@ func (e *edit) put(f *facts.Fact, old *origin) stored {
 	}
 	data := bytes.Clone(e.encoded)
 	e.setOverlay(s.place(), data)
-	e.batch[s.place().key(overlayPrefix)], e.added = data, e.added+len(data)
+	e.placed = append(e.placed, s.place())
+	e.added += len(data)
 	return s
 }
 
@@ -201,8 +220,6 @@ func (e *edit) remove(p place) {
 func (e *edit) dropOverlayKey(p place) {
 	if _, wasCommitted := locate(e.current.segments, p); wasCommitted {
 		e.batch[p.key(overlayPrefix)] = nil
-	} else {
-		delete(e.batch, p.key(overlayPrefix))
 	}
 }
 

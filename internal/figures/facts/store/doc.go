@@ -5,14 +5,16 @@
 // LevelDB until it is worth writing as files. Files never change: a replaced order is only marked as dead, and a later
 // merge drops it. So a change costs the same however old its order is, and a merge needn't update the directory.
 //
-// One LevelDB batch changes the directory, the overlays, the marks, the list of segments and the caller's checkpoint.
-// After a crash, files that aren't in the list are deleted.
+// One LevelDB batch changes the directory, the overlays, the marks, the lists of segments and runs, and the caller's
+// checkpoint. After a crash, files that aren't in those lists are deleted.
 //
 //	store.go      opening, committing, and deleting unused files
 //	apply.go      changes, and which copy of an order counts
 //	directory.go  where the orders with an id are
 //	cache.go      avoids most directory lookups
-//	keys.go       the keys for links
+//	keys.go       the keys for links that each order has
+//	index.go      all orders' keys, as runs that are merged now and then
+//	runs.go       the format of those runs
 //	segment.go    segments
 //	marks.go      which of their orders count
 //	table.go      which columns a table stores, and how it gets the others from its orders

@@ -32,12 +32,12 @@ func (e *edit) index(old, next [][]byte) {
 	}
 	for _, key := range old {
 		if !hasKey(next, key) {
-			e.batch[indexPrefix+string(key)] = nil
+			e.keys.note(key, true)
 		}
 	}
 	for _, key := range next {
 		if !hasKey(old, key) {
-			e.batch[indexPrefix+string(key)] = []byte{}
+			e.keys.note(key, false)
 		}
 	}
 }
@@ -52,13 +52,22 @@ func (o *origin) keysRecord(id string) string {
 	return string(append(binary.AppendVarint(append(key, id...), o.rank), o.archive...))
 }
 
-// hashKeys leaves the record of the keys in e.encoded, and returns its hash.
+// hashKeys leaves the record of the keys in e.encoded, and returns its hash. An order's keys all end with its time and
+// id, so each leaves out the end that it shares with the one before.
 func (e *edit) hashKeys(keys [][]byte) uint64 {
 	if e.encoded = e.encoded[:0]; len(keys) == 0 {
 		return 0
 	}
+	var before []byte
 	for _, key := range keys {
-		e.encoded = append(binary.AppendUvarint(e.encoded, uint64(len(key))), key...)
+		shared := 0
+		for shared < min(len(key), len(before)) && key[len(key)-1-shared] == before[len(before)-1-shared] {
+			shared++
+		}
+		own := key[:len(key)-shared]
+		e.encoded = binary.AppendUvarint(binary.AppendUvarint(e.encoded, uint64(len(own))), uint64(shared))
+		e.encoded = append(e.encoded, own...)
+		before = key
 	}
 	return xxhash.Sum64(e.encoded)
 }
@@ -94,10 +103,20 @@ func (e *edit) loadKeys(id string, origins []origin, changing int, next [][]byte
 		if xxhash.Sum64(data) != o.keysHash {
 			return fmt.Errorf("%w: an order's keys are missing", ErrDamaged)
 		}
-		for len(data) > 0 {
-			size, n := binary.Uvarint(data)
-			o.keys, data = append(o.keys, data[n:n+int(size)]), data[n+int(size):]
-		}
+		o.keys = decodeKeys(data)
 	}
 	return nil
+}
+
+// decodeKeys reads a record from hashKeys.
+func decodeKeys(data []byte) (keys [][]byte) {
+	var key []byte
+	for len(data) > 0 {
+		own, n := binary.Uvarint(data)
+		shared, m := binary.Uvarint(data[n:])
+		data = data[n+m:]
+		key = slices.Concat(data[:own], key[len(key)-int(shared):])
+		keys, data = append(keys, key), data[own:]
+	}
+	return keys
 }

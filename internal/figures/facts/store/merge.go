@@ -149,6 +149,9 @@ func (s *Store) Purge(ctx context.Context) error {
 	if err := s.dropDead(ctx); err != nil {
 		return err
 	}
+	if err := s.purgeKeys(ctx); err != nil {
+		return err
+	}
 	s.mu.Lock()
 	version := s.current.version
 	s.mu.Unlock()
@@ -184,7 +187,7 @@ func (e *edit) rewrite(from, to int) error {
 	if e.segments = slices.Delete(e.segments, from, to); g.Orders == 0 {
 		return nil
 	}
-	e.segments, e.written = slices.Insert(e.segments, from, g), append(e.written, g)
+	e.segments, e.written = slices.Insert(e.segments, from, g), append(e.written, e.paths(g)...)
 	m := scratchPool.Get().(*scratch)
 	defer scratchPool.Put(m)
 	for _, t := range facts.Tables {
@@ -212,7 +215,7 @@ func (e *edit) absorb(g, part *segment) {
 		}
 	}
 	if !part.isOverlay() {
-		e.batch[part.key()], e.replaced = nil, append(e.replaced, part)
+		e.batch[part.key()], e.replaced = nil, append(e.replaced, e.paths(part)...)
 	}
 }
 

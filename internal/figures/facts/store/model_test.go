@@ -1,6 +1,7 @@
 package store
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -35,7 +36,7 @@ func must(t testing.TB, err error) {
 
 func open(t testing.TB, dir string) *Store {
 	t.Helper()
-	s, err := Open(Config{Dir: dir, Schema: testSchema, OverlayOrders: 12, SegmentOrders: 60})
+	s, err := Open(Config{Dir: dir, Schema: testSchema, OverlayOrders: 12, SegmentOrders: 60, SmallRunBytes: 200})
 	must(t, err)
 	t.Cleanup(func() { _ = s.Close() })
 	return s
@@ -159,11 +160,18 @@ func (m model) check(t *testing.T, s *Store) {
 	if got := snap.Extent(); got.First != first || got.Last != last {
 		t.Fatalf("extent %+v, want %d to %d", got, first, last)
 	}
+	m.checkKeys(t, snap, "", "\xff")
+}
+
+func (m model) checkKeys(t *testing.T, snap *Snapshot, from, to string) {
+	t.Helper()
 	var got, want []string
-	must(t, snap.Keys(nil, nil, func(key []byte) bool { got = append(got, string(key)); return true }))
+	must(t, snap.Keys([]byte(from), []byte(to), func(key []byte) bool { got = append(got, string(key)); return true }))
 	for _, c := range m {
 		for _, key := range c.Keys {
-			want = append(want, string(key))
+			if from <= string(key) && string(key) < to {
+				want = append(want, string(key))
+			}
 		}
 	}
 	if slices.Sort(want); !slices.Equal(got, slices.Compact(want)) {
@@ -182,9 +190,13 @@ func TestTheStoreEqualsItsModel(t *testing.T) {
 			must(t, s.Apply(changes, nil))
 			m.apply(changes)
 			merged := make(chan error, 1)
-			go func() { _, err := s.Merge(); merged <- err }()
+			go func() {
+				_, err := s.Merge()
+				merged <- errors.Join(err, s.MergeKeys(t.Context()))
+			}()
 			from := spanMs*(600+r.Int64N(4)) + r.Int64N(80)
 			was.checkRows(t, old, []string{"at", facts.CreatedAt}[r.IntN(2)], facts.Period{From: from, To: from + 20})
+			was.checkKeys(t, old, fmt.Sprint("anno-", r.IntN(9)), fmt.Sprint("bobo-", r.IntN(9)))
 			must(t, <-merged)
 			old.Close()
 			switch r.IntN(60) {

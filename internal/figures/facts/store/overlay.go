@@ -94,10 +94,7 @@ func numberIn(data []byte, column int) int64 {
 		c.next()
 	}
 	cell, _ := c.next()
-	if number, n := binary.Varint(cell); n > 0 {
-		return number
-	}
-	return facts.Missing
+	return numberOf(cell)
 }
 
 type overlayReader struct {
@@ -147,26 +144,56 @@ func (r *overlayReader) read(column int, v *facts.Vector) error {
 		return fmt.Errorf("column %s was requested twice", r.columns[column].Name)
 	}
 	r.dictionary.start(v, r.columns[column].Column)
-	isText := r.columns[column].isText
 	skipColumns(r.orders, column-r.column)
-	for i := range r.orders {
-		o := &r.orders[i]
-		for left, times := o.rows, 1; left > 0; left -= times {
+	r.column = column + 1
+	if r.columns[column].isText {
+		v.Codes = readCells(r.orders, resized(v.Codes, r.total), r.dictionary.code)
+	} else {
+		v.Numbers = readCells(r.orders, resized(v.Numbers, r.total), numberOf)
+	}
+	return nil
+}
+
+// readCells fills a column with the next cells of all orders. Most cells are short, and the same as the one before, so
+// it compares their first eight bytes and decodes only those that differ.
+func readCells[T any](orders []cursor, into []T, decode func(cell []byte) T) []T {
+	var value T
+	var previous uint64 // a short last cell with its head, which is never 0
+	n := 0
+	for i := range orders {
+		o := &orders[i]
+		end := n + o.rows
+		for n < end {
+			var short uint64
+			if head := o.cells[o.at]; head&0xf1 == 1 && o.at+8 <= len(o.cells) {
+				size := 1 + int(head>>1)
+				short = binary.LittleEndian.Uint64(o.cells[o.at:]) << (64 - 8*size)
+				if short == previous {
+					o.at += size
+					break
+				}
+			}
+
 			cell, isLast := o.next()
+			value, previous = decode(cell), short
 			if isLast {
-				times = left
+				break
 			}
-			if isText {
-				v.Codes = repeat(v.Codes, r.dictionary.code(cell), times)
-			} else if number, n := binary.Varint(cell); n > 0 {
-				v.Numbers = repeat(v.Numbers, number, times)
-			} else {
-				v.Numbers = repeat(v.Numbers, facts.Missing, times)
-			}
+			into[n] = value
+			n++
+		}
+		for ; n < end; n++ {
+			into[n] = value
 		}
 	}
-	r.column = column + 1
-	return nil
+	return into
+}
+
+func numberOf(cell []byte) int64 {
+	if number, n := binary.Varint(cell); n > 0 {
+		return number
+	}
+	return facts.Missing
 }
 
 // skipColumns moves cursors over n columns. Finding a cell has to wait for the one before it, so the cursors take

@@ -67,6 +67,9 @@ func (s *Store) verify(ctx context.Context, checkpoint []byte) error {
 			}
 		}
 	}
+	if err == nil {
+		err = s.noteDamage(eachKey(s.current.runs, nil, nil, func([]byte, bool) bool { return ctx.Err() == nil }))
+	}
 	if err != nil {
 		return err
 	}

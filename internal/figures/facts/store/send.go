@@ -5,7 +5,6 @@ import (
 	"io"
 	"path/filepath"
 
-	"weir/internal/figures/facts"
 	"weir/internal/support/filecopy"
 )
 
@@ -13,7 +12,8 @@ import (
 // added but must keep their names and types.
 type contents struct {
 	Format, Checkpoint []byte
-	Segments, Index    []filecopy.File
+	Segments           []filecopy.File // and the files of the index of links
+	Index              []filecopy.File // LevelDB's
 }
 
 // Send writes a copy of the store for Receive. Changes, merges and scans continue meanwhile, but a purge waits. It
@@ -32,12 +32,8 @@ func (s *Store) Send(w io.Writer) error {
 		return err
 	}
 	c.Checkpoint, c.Index = checkpoint, index.List
-	for _, g := range snap.segments {
-		for _, t := range facts.Tables {
-			if !g.isOverlay() {
-				c.Segments = append(c.Segments, filecopy.File{Name: filepath.Base(s.path(g, t)), Size: g.Files[t].Bytes})
-			}
-		}
+	for path, size := range s.filesOf(snap.state) {
+		c.Segments = append(c.Segments, filecopy.File{Name: filepath.Base(path), Size: size})
 	}
 	if err := gob.NewEncoder(w).Encode(c); err != nil {
 		return err

@@ -80,21 +80,6 @@ func (n *Snapshot) findEnds() (*[2]int64, error) {
 	return &[2]int64{first, last}, err
 }
 
-// Keys visits the keys in [from, to) in ascending order, until visit returns false. A nil to means no bound. It sees
-// the keys at the time of the call, which may be newer than the snapshot. A key is valid only during its visit.
-func (n *Snapshot) Keys(from, to []byte, visit func(key []byte) bool) error {
-	limit := indexPrefix + string(to)
-	if to == nil {
-		limit = after(indexPrefix)
-	}
-	s := n.store
-	s.dbMu.RLock()
-	defer s.dbMu.RUnlock()
-	return s.noteDamage(s.db.Scan(indexPrefix+string(from), limit, false, func(key, _ []byte) bool {
-		return visit(key[len(indexPrefix):])
-	}))
-}
-
 // Scan implements facts.Source.
 func (n *Snapshot) Scan(ctx context.Context, r facts.Read, each func(*facts.Block) error) error {
 	newestFirst := make([]*segment, 0, len(n.segments)+1)

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -19,7 +20,7 @@ import (
 )
 
 // layout is the version of the stored formats. A store with another one is emptied.
-const layout = 5
+const layout = 6
 
 // The keys in LevelDB.
 const (
@@ -27,10 +28,10 @@ const (
 	directoryPrefix = "d" // id → origins
 	keysPrefix      = "e" // id and origin → its Change.Keys
 	formatKey       = "f"
-	indexPrefix     = "k" // one of Change.Keys → nothing
 	lastIDKey       = "l" // see directoryCache
 	markPrefix      = "m" // first place and segment → markPage
 	overlayPrefix   = "o" // place → encoded fact
+	runPrefix       = "r" // sequence → run of the index
 	segmentPrefix   = "s" // first place → segment
 )
 
@@ -49,8 +50,8 @@ type Config struct {
 	Schema  *facts.Schema
 	Content string // whatever else the facts and keys depend on; if it changes, the store is emptied
 	Logger  *slog.Logger
-	// OverlayOrders and SegmentOrders replace the default limits, so that tests get merges with few orders.
-	OverlayOrders, SegmentOrders int
+	// These replace the default limits, so that tests get merges with few orders.
+	OverlayOrders, SegmentOrders, SmallRunBytes int
 }
 
 // Store keeps the tables in a folder. It is safe for concurrent use.
@@ -61,6 +62,7 @@ type Store struct {
 	format                       []byte
 	log                          *slog.Logger
 	overlayOrders, segmentOrders int
+	smallRunBytes                int
 	lastNumber                   atomic.Int64
 	damage                       atomic.Pointer[error]
 	picked                       pickedOrders
@@ -68,6 +70,7 @@ type Store struct {
 	versions, writtenOrders, writtenBytes, indexBytes atomic.Int64 // see Stats
 
 	// The locks are taken in this order. Replacing db, current or isClosed also takes editMu.
+	mergeMu   sync.Mutex // for the index's files
 	editMu    sync.Mutex
 	cache     directoryCache
 	dbMu      sync.RWMutex
@@ -76,12 +79,14 @@ type Store struct {
 	current   *state
 	isClosed  bool
 	snapshots map[*Snapshot]bool
-	unused    map[string]uint64 // files to delete, with the first version that doesn't need them
+	unused    map[string]uint64   // files to delete, with the first version that doesn't need them
+	open      map[string]*os.File // the index's files
 }
 
 // state is the result of a commit.
 type state struct {
 	segments             []*segment // sorted by span and serial numbers
+	runs                 []*run     // of the index, oldest first
 	version, rowsVersion uint64
 	ends                 atomic.Pointer[[2]int64] // caches findEnds
 }
@@ -92,7 +97,8 @@ func newStore(cfg Config) (s *Store) {
 	s = &Store{dir: cfg.Dir, public: cfg.Schema, log: cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler)),
 		overlayOrders: cmp.Or(cfg.OverlayOrders, overlayOrders), segmentOrders: cmp.Or(cfg.SegmentOrders, segmentOrders),
 		format: fmt.Appendln(nil, layout, cfg.Content), current: &state{version: start, rowsVersion: start},
-		snapshots: map[*Snapshot]bool{}, unused: map[string]uint64{}}
+		snapshots: map[*Snapshot]bool{}, unused: map[string]uint64{}, open: map[string]*os.File{},
+		smallRunBytes: cmp.Or(cfg.SmallRunBytes, smallRunBytes)}
 	s.schema = cfg.Schema.WithExtra()
 	for _, t := range facts.Tables {
 		s.tables[t] = newTable(s.schema, t)
@@ -137,7 +143,7 @@ func (s *Store) reopen(end func() error) error {
 	return err
 }
 
-// load reads the segments, overlays and marks.
+// load reads the segments, overlays, marks and runs.
 func (e *edit) load() error {
 	format, err := e.db.Get(formatKey)
 	if err == nil && format != nil && !bytes.Equal(format, e.format) {
@@ -148,7 +154,7 @@ func (e *edit) load() error {
 	each := func(prefix string, isValid func(key, value []byte) bool) {
 		scanErr := e.db.Scan(prefix, after(prefix), false, func(key, value []byte) bool {
 			if err == nil && !isValid(key, value) {
-				err = fmt.Errorf("%w: a segment is missing or incomplete", ErrDamaged)
+				err = fmt.Errorf("%w: a file is missing or incomplete", ErrDamaged)
 			}
 			return err == nil
 		})
@@ -170,11 +176,47 @@ func (e *edit) load() error {
 		return true
 	})
 	each(markPrefix, e.loadMarks)
+	each(runPrefix, e.loadRun)
 	return err
 }
 
 func (s *Store) path(g *segment, t facts.Table) string {
 	return filepath.Join(s.dir, fmt.Sprintf("%s-%08d.parquet", t, g.Number))
+}
+
+// paths returns a segment's files.
+func (s *Store) paths(g *segment) (all []string) {
+	if g.isOverlay() {
+		return nil
+	}
+	for _, t := range facts.Tables {
+		all = append(all, s.path(g, t))
+	}
+	return all
+}
+
+// filesOf returns the size of each file that a state needs, by its path.
+func (s *Store) filesOf(of *state) map[string]int64 {
+	sizes := map[string]int64{}
+	for _, g := range of.segments {
+		for t, path := range s.paths(g) {
+			sizes[path] = g.Files[t].Bytes
+		}
+	}
+	for _, r := range of.runs {
+		if !r.isSmall() {
+			sizes[s.runPath(r.Number)] = r.Bytes
+		}
+	}
+	return sizes
+}
+
+// discard deletes a file that no snapshot has seen.
+func (s *Store) discard(path string) {
+	s.mu.Lock()
+	s.unused[path] = 0
+	s.mu.Unlock()
+	_, _ = s.deleteUnused() // retried by the next call
 }
 
 // deleteUnlisted deletes the files that a crash left behind.
@@ -184,14 +226,12 @@ func (s *Store) deleteUnlisted() error {
 		return err
 	}
 	for _, entry := range entries {
-		if filepath.Ext(entry.Name()) == ".parquet" {
+		if ext := filepath.Ext(entry.Name()); ext == ".parquet" || ext == runSuffix {
 			s.unused[filepath.Join(s.dir, entry.Name())] = 0
 		}
 	}
-	for _, g := range s.current.segments {
-		for _, t := range facts.Tables {
-			delete(s.unused, s.path(g, t))
-		}
+	for path := range s.filesOf(s.current) {
+		delete(s.unused, path)
 	}
 	_, err = s.deleteUnused()
 	return errors.Join(err, os.RemoveAll(filepath.Join(s.dir, incomingFolder)))
@@ -212,6 +252,10 @@ func (s *Store) deleteUnused() (oldest uint64, err error) {
 		if since > oldest {
 			continue
 		}
+		if file := s.open[path]; file != nil {
+			_ = file.Close() // it was only read
+			delete(s.open, path)
+		}
 		if failed := os.Remove(path); failed == nil || os.IsNotExist(failed) {
 			delete(s.unused, path)
 		} else {
@@ -225,9 +269,12 @@ func (s *Store) deleteUnused() (oldest uint64, err error) {
 type edit struct {
 	*Store
 	segments          []*segment
+	runs              []*run
+	keys              *keyChanges // nil unless it applies changes
+	placed            []place     // of the orders that were put into overlays
 	version           uint64
 	batch             map[string][]byte
-	written, replaced []*segment
+	written, replaced []string // paths
 	lastID            string
 	changesRows       bool
 	added             int // bytes added to overlays since they were last trimmed
@@ -241,7 +288,7 @@ func (s *Store) edit(change func(*edit) error) error {
 		return errClosed
 	}
 	e := &edit{Store: s, segments: slices.Clone(s.current.segments), version: s.current.version + 1,
-		batch: map[string][]byte{}, lastID: s.cache.lastID}
+		runs: s.current.runs, batch: map[string][]byte{}, lastID: s.cache.lastID}
 	err := change(e)
 	if err == nil && len(e.batch) == 0 && slices.Equal(e.segments, s.current.segments) {
 		return nil
@@ -260,16 +307,14 @@ func (s *Store) edit(change func(*edit) error) error {
 	s.mu.Lock()
 	unused := e.written
 	if err == nil {
-		next := &state{segments: e.segments, version: e.version, rowsVersion: e.version}
+		next := &state{segments: e.segments, runs: e.runs, version: e.version, rowsVersion: e.version}
 		if !e.changesRows {
 			next.rowsVersion = s.current.rowsVersion
 		}
 		s.current, unused = next, e.replaced
 	}
-	for _, g := range unused {
-		for _, t := range facts.Tables {
-			s.unused[s.path(g, t)] = s.current.version
-		}
+	for _, path := range unused {
+		s.unused[path] = s.current.version
 	}
 	s.mu.Unlock()
 	_, _ = s.deleteUnused() // retried by the next call
@@ -298,7 +343,9 @@ func (s *Store) Damage() error {
 // Reset deletes all orders and the checkpoint. Open snapshots keep their rows.
 func (s *Store) Reset() error {
 	return s.edit(func(e *edit) error {
-		e.segments, e.replaced, e.changesRows, e.batch[formatKey] = nil, e.segments, true, s.format
+		e.replaced = slices.Collect(maps.Keys(s.filesOf(s.current)))
+		e.segments, e.runs = nil, nil
+		e.changesRows, e.batch[formatKey] = true, s.format
 		s.cache, e.lastID = directoryCache{}, ""
 		s.damage.Store(nil)
 		return s.reopen(s.db.Remove)
@@ -322,7 +369,7 @@ type Stats struct {
 	Versions      int64 // the facts of all changes, apart from skipped ones
 	WrittenOrders int64 // to files, including by merges
 	WrittenBytes  int64 // likewise
-	IndexBytes    int64 // keys and values written to LevelDB, before its own compression and merges
+	IndexBytes    int64 // written to the index's files, and to LevelDB before its own compression and merges
 }
 
 // Stats returns the current size and counts.
@@ -351,6 +398,10 @@ func (s *Store) Close() error {
 	defer s.editMu.Unlock()
 	s.mu.Lock()
 	s.isClosed = true
+	for _, file := range s.open {
+		_ = file.Close() // it was only read
+	}
+	clear(s.open)
 	s.mu.Unlock()
 	s.dbMu.Lock()
 	defer s.dbMu.Unlock()

@@ -12,6 +12,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"syscall"
 	"testing"
@@ -36,6 +37,10 @@ func checkNoStrayFiles(t *testing.T, s *Store) {
 	t.Helper()
 	if files, segments := filesOf(s, "*.parquet"), s.Stats().Segments; len(files) != 3*segments {
 		t.Fatalf("%d files for %d segments", len(files), segments)
+	}
+	runs := slices.DeleteFunc(slices.Clone(s.current.runs), (*run).isSmall)
+	if files := filesOf(s, "*"+runSuffix); len(files) != len(runs) || len(s.open) != len(runs) {
+		t.Fatalf("%d files for %d runs, and %d are open", len(files), len(runs), len(s.open))
 	}
 }
 
@@ -72,7 +77,7 @@ func TestAKillDuringAMergeLosesNothing(t *testing.T) {
 			must(t, s.Apply(batch(n), fmt.Append(nil, n+1)))
 			restore := statefile.InterceptSyncs(func(f *os.File) error { fmt.Println(n + 1); return f.Sync() })
 			_, err := s.Merge()
-			must(t, err)
+			must(t, errors.Join(err, s.MergeKeys(t.Context())))
 			restore()
 		}
 	}
@@ -115,6 +120,8 @@ func TestAStoreThatCannotBeUsedStartsEmpty(t *testing.T) {
 	for name, harm := range map[string]func(*Store, *Config) error{
 		"missing file": func(s *Store, _ *Config) error { return os.Remove(filesOf(s, "items-*")[0]) },
 		"short file":   func(s *Store, _ *Config) error { return os.Truncate(filesOf(s, "items-*")[0], 9) },
+		"missing keys": func(s *Store, _ *Config) error { return os.Remove(filesOf(s, "*"+runSuffix)[0]) },
+		"short keys":   func(s *Store, _ *Config) error { return os.Truncate(filesOf(s, "*"+runSuffix)[0], 99) },
 		"corrupt index": func(s *Store, _ *Config) error {
 			return os.WriteFile(filesOf(s, "index/db/MANIFEST*")[0], []byte("not a manifest"), 0o600)
 		},
