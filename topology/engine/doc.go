@@ -95,6 +95,7 @@
 //
 //	view.go            options for a goka.View
 //	viewstore.go       a view's storage, which exposes only whole transactions
+//	batchpool.go       reuses the memory of its writes
 //	page.go            reads ranges of rows and keys
 //	lent.go            lets a view read the rows of a group in the same process
 //	answer.go          lets a view in another process read them

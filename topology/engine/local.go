@@ -44,9 +44,10 @@ func (l *Local) Get(key string) ([]byte, error) { return getOrNil(l.db, []byte(k
 func (l *Local) Write(values map[string][]byte) error {
 	changed, size := make([]row, 0, len(values)), 0
 	for key, value := range values {
-		changed, size = append(changed, row{key: key, value: value}), size+len(key)+len(value)+rowOverhead
+		changed, size = append(changed, row{key: key, value: value}), size+len(key)+len(value)
 	}
-	batch := leveldb.MakeBatch(size)
+	batch := takeBatch(len(values), size)
+	defer returnBatch(batch)
 	var key []byte
 	for _, r := range appendSorted(nil, changed) { // LevelDB inserts sorted keys faster
 		if key = append(key[:0], r.key...); r.value == nil {
