@@ -14,10 +14,11 @@ import (
 
 // fold merges deltas into the rows of a partition.
 type fold struct {
-	set  *metric.Set
-	rows logic.Partition
-	log  *slog.Logger
-	out  Output
+	set     *metric.Set
+	rows    logic.Partition
+	log     *slog.Logger
+	out     Output
+	written []byte // the row that the last step stored, or nil
 
 	ended *ended // shared by all partitions
 }
@@ -57,6 +58,7 @@ func (f *fold) merge(in *Input) error {
 
 // step decodes a row, applies the input to it, and stores the result.
 func (f *fold) step(in *Input, row []byte) error {
+	f.written = nil
 	cell := table.CellFromVTPool()
 	defer cell.ReturnToVTPool()
 	if err := f.read(cell, in.Key, row); err != nil {
@@ -154,6 +156,7 @@ func (f *fold) write(key string, cell *table.Cell) error {
 	if err != nil {
 		return err
 	}
+	f.written = row
 	return f.rows.Set(key, row)
 }
 

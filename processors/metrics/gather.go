@@ -32,10 +32,10 @@ func (f *fold) gather(in *Input, row []byte) (bool, error) {
 	if err := f.step(&buffered, recent); err != nil {
 		return true, err
 	}
-	if recent, err = f.rows.Get(key); err != nil || !shouldFlush(len(row), len(recent), in.Delta.SizeVT()) {
-		return true, err
+	if f.written == nil || !shouldFlush(len(row), len(f.written), in.Delta.SizeVT()) {
+		return true, nil
 	}
-	return true, f.flushBuffer(in.Key, row, key, recent)
+	return true, f.flushBuffer(in.Key, row, key, f.written)
 }
 
 // joinBuffer merges a row's buffer into it, if it has one.
