@@ -146,9 +146,12 @@ func recount(row *table.Order, add func(*metric.Facts)) {
 // Counted runs the callback for each metric contribution of one order, without the earlier orders that had its id.
 func Counted(o *table.Order, add func(*metric.Facts)) {
 	metric.CountedEvents(o, add)
+
+	var f metric.Facts // one allocation for all stages
 	for stage := StageCreated; stage <= StageDelivered; stage <<= 1 {
 		if o.Stages&stage != 0 {
-			add(&metric.Facts{At: event.UnixMilli(o.CreatedAtMs), Order: o, Stage: stageNames[stage]})
+			f = metric.Facts{At: event.UnixMilli(o.CreatedAtMs), Order: o, Stage: stageNames[stage]}
+			add(&f)
 		}
 	}
 }

@@ -9,11 +9,12 @@ import (
 
 // CountedEvents runs the callback for each event of a stored order that metrics have counted.
 func CountedEvents(o *table.Order, add func(*Facts)) {
+	var f Facts // one allocation for all events
 	for _, e := range o.Entries {
 		if !e.Counted {
 			continue
 		}
-		f := Facts{Type: event.Type(e.Type), At: event.UnixMilli(e.AtMs), Order: o, Entry: e, NoTotal: e.NoTotal}
+		f = Facts{Type: event.Type(e.Type), At: event.UnixMilli(e.AtMs), Order: o, Entry: e, NoTotal: e.NoTotal}
 		if o.Counts(e) {
 			add(&f)
 		}

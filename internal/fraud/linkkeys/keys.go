@@ -35,9 +35,17 @@ func Of(id string, row *table.Order) (keys [][]byte) {
 	if number := row.GetNumber(); number != "" && number != id {
 		entities = append(entities, OfNumber(number))
 	}
+
+	size := 0
+	for _, entity := range entities {
+		size += len(entity) + timeBytes + len(id) + 2
+	}
+	all := make([]byte, 0, size) // one allocation for all keys
 	keys = slices.Grow(keys, len(entities))
 	for _, entity := range entities {
-		keys = append(keys, keyOf(entity, use))
+		from := len(all)
+		all = appendKey(all, entity, use)
+		keys = append(keys, slices.Clip(all[from:]))
 	}
 	return keys
 }
@@ -58,13 +66,15 @@ func Entity(key []byte) string {
 
 // appendStart appends what all of an entity's keys of one millisecond start with.
 func appendStart(key []byte, entity string, atMs int64) []byte {
-	key = append(append(key, escaper.Replace(entity)...), 0)
+	if strings.IndexByte(entity, 0) >= 0 || strings.IndexByte(entity, 1) >= 0 { // much faster than the replacer
+		entity = escaper.Replace(entity)
+	}
+	key = append(append(key, entity...), 0)
 	return binary.BigEndian.AppendUint64(key, uint64(atMs)^math.MaxInt64)
 }
 
-func keyOf(entity string, u links.Use) []byte {
-	key := appendStart(make([]byte, 0, len(entity)+timeBytes+len(u.Order)+2), entity, u.AtMs)
-	return append(appendInverted(key, []byte(u.Order)), 0xff)
+func appendKey(to []byte, entity string, u links.Use) []byte {
+	return append(appendInverted(appendStart(to, entity, u.AtMs), []byte(u.Order)), 0xff)
 }
 
 // useList collects the orders in keys. A ring's long list then takes two allocations instead of one for each order.
@@ -116,7 +126,7 @@ func bounds(entity string, s links.Span) (from, to []byte) {
 		to = appendStart(nil, entity, s.FromMs-1)
 	}
 	if s.After != nil && (s.ToMs == 0 || s.After.AtMs <= s.ToMs) {
-		from = append(keyOf(entity, *s.After), 0)
+		from = append(appendKey(nil, entity, *s.After), 0)
 	}
 	return from, to
 }
