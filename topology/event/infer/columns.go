@@ -276,3 +276,11 @@ func pathOf(steps []string) (string, bool) {
 	}
 	return b.String(), true
 }
+
+// textOf unquotes a JSON string and returns any other JSON value unchanged.
+func textOf(value string) string {
+	if text, err := jsontext.AppendUnquote(nil, value); err == nil {
+		return string(text)
+	}
+	return value
+}
