@@ -207,7 +207,8 @@ func (l *Look) doubts(refused int) (doubts []string) {
 	case errors.Is(l.Omitted, ErrSameKind):
 		return []string{"the records are left out of these figures, because an earlier file has the same kind of " +
 			"events. Name each file after its topic, as in payment-refunded.ndjson, or export the topics with kcat -J"}
-	case l.Omitted != nil && hasAny(infer.Words(filepath.Base(l.Name)), "payment payments refund refunds refunded"):
+	case l.Omitted != nil &&
+		infer.HasAny(infer.Words(filepath.Base(l.Name)), "payment payments refund refunds refunded"):
 		return []string{"the records are left out of these figures, although they may be payments or refunds"}
 	case l.Omitted != nil || l.Shape == nil || l.IsTable():
 		return nil
@@ -221,14 +222,10 @@ func (l *Look) doubts(refused int) (doubts []string) {
 
 	doubts = append(doubts, l.Shape.Questions...)
 	ignored := slices.DeleteFunc(slices.Clone(l.Shape.Unknown), func(name string) bool {
-		return !hasAny(infer.Words(name), moneyWords) && l.Shape.Stream != "payments"
+		return !infer.HasAny(infer.Words(name), moneyWords) && l.Shape.Stream != "payments"
 	})
 	if len(ignored) > 0 {
 		doubts = append(doubts, "weir ignores "+strings.Join(ignored, ", ")+". If money moves there, map it (types)")
 	}
 	return doubts
-}
-
-func hasAny(words []string, list string) bool {
-	return slices.ContainsFunc(strings.Fields(list), func(word string) bool { return slices.Contains(words, word) })
 }

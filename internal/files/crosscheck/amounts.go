@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"weir/topology/event/infer"
 	"weir/topology/sheet/detect"
 	"weir/topology/sheet/join"
 )
@@ -51,7 +52,8 @@ func (t *table) amounts() []*column {
 	}
 	strangeness := func(c *column) int { // the words that don't belong in the name of a sale's amount
 		return count(c.words, func(word string) bool {
-			return !c.says("plus") && !hasAny([]string{word}, plainWords) && detect.CurrenciesIn(strings.ToUpper(word)) == nil
+			return !c.says("plus") && !infer.HasAny([]string{word}, plainWords) &&
+				detect.CurrenciesIn(strings.ToUpper(word)) == nil
 		})
 	}
 	slices.SortStableFunc(found, func(a, b *column) int { return cmp.Or(rank(a)-rank(b), strangeness(a)-strangeness(b)) })
@@ -401,7 +403,7 @@ func (t *table) outdone(amount *column, values []float64) (text string, rivals [
 func (t *table) aLittleMore(amount, c *column, ratios []float64) string {
 	isRival, limit := c.meaning == "" && !amount.says("total"), 1.3
 	if t.isProven() {
-		isRival, limit = (isRival || hasAny([]string{c.meaning}, "total paid")) &&
+		isRival, limit = (isRival || infer.HasAny([]string{c.meaning}, "total paid")) &&
 			!(c.says("gross subtotal sub") && t.hasAmount("discount discounts")), 3
 	} else if amount.says("net") && c.says("gross") && t.hasAmount("fee commission") && !t.hasAmount("discount") {
 		isRival = true

@@ -58,16 +58,6 @@ func (c *column) commonLabels() []string {
 	})
 }
 
-// hasAny reports whether one of the words is in a list that is separated by spaces.
-func hasAny(words []string, list string) bool {
-	for word := range strings.FieldsSeq(list) {
-		if slices.Contains(words, word) {
-			return true
-		}
-	}
-	return false
-}
-
 // hasOnly reports whether all of the words are in the list.
 func hasOnly(words []string, list string) bool {
 	listed := strings.Fields(list)
@@ -75,7 +65,7 @@ func hasOnly(words []string, list string) bool {
 }
 
 // says reports whether the column's name has one of the words.
-func (c *column) says(list string) bool { return hasAny(c.words, list) }
+func (c *column) says(list string) bool { return infer.HasAny(c.words, list) }
 
 func (c *column) cell(row int) string {
 	if c == nil {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"weir/topology/event/infer"
 	"weir/topology/sheet"
 	"weir/topology/sheet/detect"
 	"weir/topology/sheet/join"
@@ -189,7 +190,7 @@ func (s *Tables) Questions(open []Question) (all []Question) {
 			if text, options := c.find(t); text != "" {
 				accept := Option{acceptFlag, c.kind, "it is right as it is", []string{}, nil}
 				all = append(all, Question{t.Name, t.Name + ": " + text, append(options, accept),
-					hasAny([]string{c.kind}, "orders total empty shipping tax discount lines cents")})
+					infer.HasAny([]string{c.kind}, "orders total empty shipping tax discount lines cents")})
 				// Two answers for one field would overwrite each other.
 				if asked[t.shape] = append(asked[t.shape], c.kind); len(options) > 0 && subjectOf(options[0]) == "total" {
 					asked[t.shape] = append(asked[t.shape], "total")

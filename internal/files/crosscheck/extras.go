@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"weir/topology/event/infer"
 	"weir/topology/sheet/join"
 )
 
@@ -282,14 +283,15 @@ func (t *table) checkCents() (string, []Option) {
 		currency = c.currencies()[0]
 	}
 	if amount == nil || !t.IsGuess || t.set.answers.Money != "" || t.m.Amounts != "" ||
-		!hasAny([]string{currency}, "USD EUR GBP CAD AUD NZD CHF") ||
+		!infer.HasAny([]string{currency}, "USD EUR GBP CAD AUD NZD CHF") ||
 		slices.ContainsFunc(t.amounts(), func(c *column) bool { return c.hasFractions }) {
 		return "", nil
 	}
 	values := amount.values(100)
 	endsIn := func(endings string) int {
 		return count(values, func(cell string) bool {
-			return len(cell) >= 3 && strings.Trim(cell, "0123456789") == "" && hasAny([]string{cell[len(cell)-2:]}, endings)
+			return len(cell) >= 3 && strings.Trim(cell, "0123456789") == "" &&
+				infer.HasAny([]string{cell[len(cell)-2:]}, endings)
 		})
 	}
 	// Prices such as 495 are as common in whole units, so only a table that a program has named or dated is in doubt.

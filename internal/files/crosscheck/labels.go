@@ -32,8 +32,9 @@ func (t *table) checkTypes() (string, []Option) {
 		isType := c.says(typeNames) && !c.isRead && !c.says("product item customer shipping delivery discount tax fee")
 		odd := slices.DeleteFunc(c.commonLabels(), func(label string) bool {
 			words := infer.Translate(label)
-			return len(words) > 4 || hasAny(words, "no non not") ||
-				!hasAny(words, payouts) && !(isType && hasAny(words, notSales)) || t.areHarmless(c, label, amount)
+			return len(words) > 4 || infer.HasAny(words, "no non not") ||
+				!infer.HasAny(words, payouts) && !(isType && infer.HasAny(words, notSales)) ||
+				t.areHarmless(c, label, amount)
 		})
 		if len(odd) > 0 && len(odd) < len(c.labels) {
 			return fmt.Sprintf("rows count as sales although their %s says otherwise: %s. Which column says what kind of "+
@@ -46,7 +47,7 @@ func (t *table) checkTypes() (string, []Option) {
 // areHarmless reports whether the sampled rows with a label count rightly: as refunds because they are negative or have
 // that status, or as charges within an order.
 func (t *table) areHarmless(c *column, label string, amount *column) bool {
-	isRefund, found := hasAny(infer.Translate(label), "refund refunded reversal chargeback"), false
+	isRefund, found := infer.HasAny(infer.Translate(label), "refund refunded reversal chargeback"), false
 	for _, rows := range t.orders {
 		for _, i := range rows {
 			if c.cell(i) != label {
@@ -113,7 +114,7 @@ func (t *table) checkAttempts() (string, []Option) {
 			isDated := !has(i, join.Failed, join.Voided) && t.field("paid_at").time(i) != 0
 			for _, c := range t.columns {
 				label := c.cell(i)
-				isVoid := hasAny(infer.Translate(label), "void voided") || has(i, join.Failed, join.Voided)
+				isVoid := infer.HasAny(infer.Translate(label), "void voided") || has(i, join.Failed, join.Voided)
 				if t.m.Statuses[c.name] != nil && isVoid && !has(i, join.Paid, join.Ignored) && (isAdded || isDated) {
 					return fmt.Sprintf("the rows seem to be payments, and those whose %s is %s would count in the sums. "+
 							"Should they be left out?", c.name, quote(label)),
@@ -196,7 +197,8 @@ func (t *table) ownCurrencies() []*column {
 	amount := t.chosen(t.amountField())
 	return slices.DeleteFunc(t.candidates("currency"), func(c *column) bool {
 		return amount != nil && slices.ContainsFunc(c.words, func(word string) bool {
-			return !hasAny([]string{word}, "currency code order transaction") && !amount.says(word) && t.hasAmount(word)
+			return !infer.HasAny([]string{word}, "currency code order transaction") &&
+				!amount.says(word) && t.hasAmount(word)
 		})
 	})
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"weir/topology/event/infer"
 	"weir/topology/sheet/detect"
 	"weir/topology/sheet/join"
 )
@@ -51,7 +52,9 @@ func newTable(from Table, set *Tables) *table {
 	t.m.Rows = cmp.Or(t.m.Rows, join.Orders)
 	if from.IsGuess && t.m.Columns["total"] != "" { // the total may still lack a part that is read beside it
 		t.m.Columns = maps.Clone(t.m.Columns)
-		maps.DeleteFunc(t.m.Columns, func(field, _ string) bool { return hasAny([]string{field}, "shipping tax discount") })
+		maps.DeleteFunc(t.m.Columns, func(field, _ string) bool {
+			return infer.HasAny([]string{field}, "shipping tax discount")
+		})
 	}
 	read := t.m.Reads(from.Header)
 	for _, m := range slices.Concat(from.Mappings[:i], from.Mappings[i+1:]) {

@@ -223,8 +223,8 @@ func (t *table) checkDispatch() (string, []Option) {
 		waits := map[string]bool{}
 		for label := range status.labels {
 			words := infer.Translate(label)
-			waits[label] = hasAny(words, unshipped) && !hasAny(words, "delivery pickup return refund") ||
-				hasAny(words, "not to") && hasAny(words, "ship shipped")
+			waits[label] = infer.HasAny(words, unshipped) && !infer.HasAny(words, "delivery pickup return refund") ||
+				infer.HasAny(words, "not to") && infer.HasAny(words, "ship shipped")
 		}
 		waiting, dated, example := 0, 0, ""
 		for i := range t.rows {

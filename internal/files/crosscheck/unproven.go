@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"weir/topology/event/infer"
 	"weir/topology/sheet/detect"
 	"weir/topology/sheet/join"
 )
@@ -153,7 +154,7 @@ func (t *table) difference(amount, rival *column, values, own []float64) (text s
 	sizes := map[*column][]float64{}
 	refunded := t.field("refunded") // an amount after refunds would lose them twice
 	for _, c := range t.amounts() {
-		isAdded := hasAny([]string{c.meaning}, "tax shipping tip") || c.says("fee commission") ||
+		isAdded := infer.HasAny([]string{c.meaning}, "tax shipping tip") || c.says("fee commission") ||
 			c.meaning == "" && rival.meaning == "" || c == refunded
 		if rival.meaning != "price" && c != rival && c != amount && (!c.isRead || c == refunded) && len(addends) < 10 &&
 			(isAdded || c.meaning == "discount") {

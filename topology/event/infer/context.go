@@ -46,8 +46,8 @@ func (g *guess) isForeign(c *column, field string) bool {
 	for _, parent := range c.steps[:len(c.steps)-1] {
 		words := wordsOf(parent)
 		isOrder := slices.ContainsFunc(words, func(word string) bool { return streamOf(word) == "order" })
-		isTaxed := hasAny(words, "with incl including inc after")
-		if hasAny(words, foreignOwners[field]) && !isOrder && !isTaxed {
+		isTaxed := HasAny(words, "with incl including inc after")
+		if HasAny(words, foreignOwners[field]) && !isOrder && !isTaxed {
 			return true
 		}
 	}
@@ -56,7 +56,7 @@ func (g *guess) isForeign(c *column, field string) bool {
 
 // namesService reports whether a value looks like the sender of an event, such as order-service or /orders.
 func namesService(value string) bool {
-	return strings.ContainsAny(value, "/:") || hasAny(wordsOf(value), "service svc microservice")
+	return strings.ContainsAny(value, "/:") || HasAny(wordsOf(value), "service svc microservice")
 }
 
 // alias is another name of a column, which counts for some fields. Without any, it counts for all.
@@ -99,7 +99,7 @@ func (t *table) markCards() {
 		if name != "fingerprint" && (n == 0 || name != "country" && name != "funding") {
 			continue
 		}
-		if n > 0 && hasAny(wordsOf(c.steps[n-1]), ofCards) || slices.ContainsFunc(t.columns, isSibling) {
+		if n > 0 && HasAny(wordsOf(c.steps[n-1]), ofCards) || slices.ContainsFunc(t.columns, isSibling) {
 			c.names, c.translations = []string{"card" + name}, nil
 		}
 	}

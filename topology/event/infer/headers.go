@@ -48,15 +48,21 @@ var timeWords = []struct{ field, words string }{
 // "Date Shipped".
 func TimeField(words []string) string {
 	for _, of := range timeWords {
-		if hasAny(words, of.words) {
+		if HasAny(words, of.words) {
 			return of.field
 		}
 	}
 	return AnyTime
 }
 
-func hasAny(words []string, list string) bool {
-	return slices.ContainsFunc(strings.Fields(list), func(word string) bool { return slices.Contains(words, word) })
+// HasAny reports whether one of the words is in a space-separated list.
+func HasAny(words []string, list string) bool {
+	for word := range strings.FieldsSeq(list) {
+		if slices.Contains(words, word) {
+			return true
+		}
+	}
+	return false
 }
 
 // isLaterTime reports whether the column's name rules it out as the time of an order. A payment's time is close enough.
@@ -80,41 +86,41 @@ const (
 func Status(words []string, stream string) (t event.Type, known bool) {
 	first := words[:min(1, len(words))]
 	switch {
-	case hasAny(words, "returned rto") && !hasAny(first, notYet):
+	case HasAny(words, "returned rto") && !HasAny(first, notYet):
 		if stream == "payment" {
 			return event.PaymentRefunded, true
 		}
 		return event.ShipmentReturned, true
-	case hasAny(first, "shipped") && !hasAny(words, "delivered"), hasAny(words, "transit way picked"),
-		hasAny(words, "out") && hasAny(words, "delivery"):
+	case HasAny(first, "shipped") && !HasAny(words, "delivered"), HasAny(words, "transit way picked"),
+		HasAny(words, "out") && HasAny(words, "delivery"):
 		return event.ShipmentDispatched, true
-	case hasAny(words, "delivered") && !hasAny(words, "not") && !hasAny(first, notYet):
+	case HasAny(words, "delivered") && !HasAny(words, "not") && !HasAny(first, notYet):
 		return event.ShipmentDelivered, true
-	case hasAny(words, "cancelled canceled void voided") && !hasAny(words, "not"):
+	case HasAny(words, "cancelled canceled void voided") && !HasAny(words, "not"):
 		return event.OrderCancelled, true
-	case hasAny(words, notYet):
+	case HasAny(words, notYet):
 		return 0, true
-	case hasAny(words, "partial partially partly"): // the status doesn't say how much
-		return 0, !hasAny(words, "paid refunded refund")
+	case HasAny(words, "partial partially partly"): // the status doesn't say how much
+		return 0, !HasAny(words, "paid refunded refund")
 	case slices.Equal(words, []string{"payment", "accepted"}), strings.Join(words, "") == "paidout",
 		slices.Equal(words, []string{"remote", "payment", "accepted"}): // PrestaShop and Mollie
 		return event.PaymentCaptured, true
 	case slices.Equal(words, []string{"expired"}) && stream != "shipment":
 		return event.OrderCancelled, true
-	case hasAny(words, "refund") && hasAny(words, over) && !hasAny(words, "closed"):
+	case HasAny(words, "refund") && HasAny(words, over) && !HasAny(words, "closed"):
 		return event.PaymentRefunded, true
-	case stream == "order" && hasAny(words, over):
+	case stream == "order" && HasAny(words, over):
 		return event.OrderUpdated, true
-	case stream == "order" && hasAny(words, "failed declined denied rejected") && !hasAny(words, "delivery"):
+	case stream == "order" && HasAny(words, "failed declined denied rejected") && !HasAny(words, "delivery"):
 		return event.PaymentFailed, true
-	case stream == "shipment" && hasAny(words, over):
+	case stream == "shipment" && HasAny(words, over):
 		return event.ShipmentDelivered, true
-	case stream == "payment" && hasAny(words, over):
+	case stream == "payment" && HasAny(words, over):
 		return event.PaymentCaptured, true
 	}
 	switch t = typeOf(strings.Join(words, " "), stream); t {
 	case 0:
-		return 0, hasAny(words, underWay)
+		return 0, HasAny(words, underWay)
 	case event.OrderCreated, event.OrderUpdated, event.PaymentAttempted, event.ShipmentCreated, event.ShipmentFailed:
 		return 0, len(words[0]) > 1 // not Debezium's c, r and u
 	}

@@ -65,7 +65,7 @@ func (g *guess) findInLine(field, list string) (*column, float64) {
 
 // isOfLines reports whether an array's name suggests line items.
 func (g *guess) isOfLines(list string) bool {
-	if words := g.nounsOf(list); len(words) == 1 && hasAny(words, "item product") {
+	if words := g.nounsOf(list); len(words) == 1 && HasAny(words, "item product") {
 		return true
 	}
 	name := spelling.Fold(list)

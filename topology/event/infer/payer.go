@@ -40,7 +40,7 @@ func PayerField(name string, mostly func(test func(value string) bool) bool, row
 	are := func(form *regexp.Regexp) bool {
 		return mostly(func(value string) bool { return form.MatchString(ungrouped.Replace(value)) })
 	}
-	if hasAny(Words(name), "gift loyalty merchant seller store shop server terminal") {
+	if HasAny(Words(name), "gift loyalty merchant seller store shop server terminal") {
 		return ""
 	}
 	field, fits := payerNamed(name), true
@@ -84,13 +84,13 @@ func payerNamed(name string) string {
 
 // NamesCard reports whether a column's name suggests that it may hold card numbers.
 func NamesCard(name string) bool {
-	return payerNamed(name) == "number" || hasAny(Words(name), "card cc pan")
+	return payerNamed(name) == "number" || HasAny(Words(name), "card cc pan")
 }
 
 // Predicts reports whether a mark only says that a score is above a threshold, which makes it a prediction. The words
 // are those of the score's name.
 func Predicts(words []string, rows [][]string, score func(row []string) float64, isSet func(row []string) bool) bool {
-	if !hasAny(words, "score probability proba") {
+	if !HasAny(words, "score probability proba") {
 		return false
 	}
 	scores := map[bool][]float64{}

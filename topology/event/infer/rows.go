@@ -213,7 +213,7 @@ func (r *rows) meaningOf(state string) event.Type {
 	if r.stream == "order" && slices.Contains(over, strings.Join(Translate(state), "")) {
 		return event.ShipmentDispatched
 	}
-	if r.stream == "payment" && hasAny(wordsOf(state), paidWords) && typeOfStatus(state, r.stream) == 0 {
+	if r.stream == "payment" && HasAny(wordsOf(state), paidWords) && typeOfStatus(state, r.stream) == 0 {
 		return r.typeOfValue(r.state, state, r.stream)
 	}
 	return r.heed(typeOfStatus(state, r.stream), state, r.stream)

@@ -26,7 +26,7 @@ func (g *guess) hasOnlyLines(name string) bool {
 	}
 	last := strings.TrimSuffix(words[len(words)-1], "s")
 	c, _ := g.find("items.product_id", "")
-	return c != nil && hasAny(append(g.nounsOf(name), last), "item line position")
+	return c != nil && HasAny(append(g.nounsOf(name), last), "item line position")
 }
 
 // ownLine maps a top-level product id, with its quantity and price, as the only line item of an order or inventory

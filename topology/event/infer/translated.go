@@ -58,7 +58,7 @@ func (g *guess) byName(field, list string) (*column, float64) {
 		return common, sure
 	}
 	translated, score := g.bestBy((*column).translatedScore, field, list)
-	if common == nil || score > sure && (score >= clearName || hasAny(Translate(common.last), "tax discount shipping")) {
+	if common == nil || score > sure && (score >= clearName || HasAny(Translate(common.last), "tax discount shipping")) {
 		return translated, score
 	}
 	return common, sure

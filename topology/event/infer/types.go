@@ -85,13 +85,13 @@ func typeOf(name, stream string) event.Type {
 	isCharge := slices.Contains([]event.Type{event.PaymentAttempted, event.PaymentAuthorized, event.PaymentCaptured,
 		event.PaymentFailed}, t)
 	switch {
-	case hasAny(words, "not nicht") && !strings.HasSuffix(t.String(), "failed"): // a failure may name its reason
+	case HasAny(words, "not nicht") && !strings.HasSuffix(t.String(), "failed"): // a failure may name its reason
 		return 0
-	case !isCharge || !hasAny(words, "refund refunds dispute chargeback"):
+	case !isCharge || !HasAny(words, "refund refunds dispute chargeback"):
 		return t
-	case t == event.PaymentCaptured && hasAny(words, "refund refunds"):
+	case t == event.PaymentCaptured && HasAny(words, "refund refunds"):
 		return event.PaymentRefunded
-	case hasAny(words, "dispute chargeback") && hasAny(words, "created received"):
+	case HasAny(words, "dispute chargeback") && HasAny(words, "created received"):
 		return event.PaymentDisputed
 	}
 	return 0 // such as refund_failed, which says nothing about the charge

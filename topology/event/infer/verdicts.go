@@ -38,7 +38,7 @@ func spaced(name string) string {
 			if !ok || len(rest) <= 2 {
 				continue
 			}
-			if typeOf(rest, noun) != 0 || hasAny([]string{rest}, contraryWords+" "+fillerWords) {
+			if typeOf(rest, noun) != 0 || HasAny([]string{rest}, contraryWords+" "+fillerWords) {
 				words[i], isSplit = noun+" "+rest, true
 			}
 		}
@@ -51,8 +51,8 @@ func spaced(name string) string {
 
 // verbLast turns a name such as paid-orders into "orders paid". It returns "" for a name of any other form.
 func verbLast(name string) string {
-	words := slices.DeleteFunc(wordsOf(name), func(word string) bool { return hasAny([]string{word}, fillerWords) })
-	if len(words) != 2 || streamOf(words[0]) != "" || !hasAny(words[1:], "orders payments") {
+	words := slices.DeleteFunc(wordsOf(name), func(word string) bool { return HasAny([]string{word}, fillerWords) })
+	if len(words) != 2 || streamOf(words[0]) != "" || !HasAny(words[1:], "orders payments") {
 		return ""
 	}
 	return words[1] + " " + words[0]
@@ -84,25 +84,25 @@ func heed(t event.Type, name, stream string) event.Type {
 		stream = of
 	}
 	isCharge := t == event.PaymentCaptured || t == event.PaymentAuthorized || t == event.PaymentAttempted ||
-		t == 0 && stream == "payment" && !hasAny(all, "refund refunds refunded dispute chargeback")
-	hasFailed, isReversed := hasAny(all, failureWords), hasAny(all, reversalWords)
+		t == 0 && stream == "payment" && !HasAny(all, "refund refunds refunded dispute chargeback")
+	hasFailed, isReversed := HasAny(all, failureWords), HasAny(all, reversalWords)
 
 	switch {
-	case isCharge && (isReversed || hasAny(own, negationWords) && !hasFailed):
+	case isCharge && (isReversed || HasAny(own, negationWords) && !hasFailed):
 		return 0
 	case isCharge && hasFailed:
 		return event.PaymentFailed
-	case t == event.PaymentCaptured && hasAny(own, requestWords):
+	case t == event.PaymentCaptured && HasAny(own, requestWords):
 		return event.PaymentAttempted
 	case t == event.PaymentRefunded:
 		// Alone, "reversed" is the refund. In "cancelled and refunded", it is the order that was cancelled.
-		isUndone := isReversed && (hasAny(all, "refund refunds") ||
-			hasAny(all, "refunded") && !hasAny(all, "cancelled canceled"))
-		if hasFailed || isUndone || hasAny(own, negationWords+" "+requestWords) {
+		isUndone := isReversed && (HasAny(all, "refund refunds") ||
+			HasAny(all, "refunded") && !HasAny(all, "cancelled canceled"))
+		if hasFailed || isUndone || HasAny(own, negationWords+" "+requestWords) {
 			return 0
 		}
-	case t == event.OrderCreated && (hasFailed || isReversed || hasAny(own, negationWords+" "+requestWords)),
-		t == event.OrderCancelled && hasFailed && hasAny(all, "cancel"):
+	case t == event.OrderCreated && (hasFailed || isReversed || HasAny(own, negationWords+" "+requestWords)),
+		t == event.OrderCancelled && hasFailed && HasAny(all, "cancel"):
 		return 0
 	}
 	return t
@@ -112,10 +112,10 @@ func heed(t event.Type, name, stream string) event.Type {
 // failure as money.
 func (g *guess) heed(t event.Type, value, stream string) event.Type {
 	isMoney := t == event.PaymentCaptured || t == event.PaymentRefunded
-	if !g.isTopic && !(isMoney && hasAny(wordsOf(value), failureWords)) {
+	if !g.isTopic && !(isMoney && HasAny(wordsOf(value), failureWords)) {
 		return t
 	}
-	if t == event.PaymentCaptured && streamOfName(value) == "" && hasAny(wordsOf(spaced(g.name)), reversalWords) {
+	if t == event.PaymentCaptured && streamOfName(value) == "" && HasAny(wordsOf(spaced(g.name)), reversalWords) {
 		return 0 // the rollback has succeeded, not the payment
 	}
 	return heed(t, value, stream)
@@ -131,7 +131,7 @@ func strangeWords(name string, t event.Type) []string {
 	namespace, own := splitNamespace(name)
 	words := wordsOf(own)
 	for _, word := range wordsOf(strings.Join(namespace, " ")) {
-		if hasAny([]string{word}, contraryWords) {
+		if HasAny([]string{word}, contraryWords) {
 			words = append(words, word)
 		}
 	}
@@ -146,8 +146,8 @@ func strangeWords(name string, t event.Type) []string {
 	return slices.DeleteFunc(words, func(word string) bool {
 		return slices.ContainsFunc([]string{word, strings.Join(Translate(word), "")}, func(word string) bool {
 			of := streamOf(word)
-			isOtherStep := hasAny([]string{word}, "authorization authorisation dispute chargeback")
-			return of == "order" || of == "payment" && t.IsPayment() && !isOtherStep || hasAny([]string{word}, known)
+			isOtherStep := HasAny([]string{word}, "authorization authorisation dispute chargeback")
+			return of == "order" || of == "payment" && t.IsPayment() && !isOtherStep || HasAny([]string{word}, known)
 		})
 	})
 }
@@ -155,6 +155,6 @@ func strangeWords(name string, t event.Type) []string {
 // namesPayment reports whether a name says that it is about paying.
 func namesPayment(name string) bool {
 	words := append(wordsOf(spaced(name)), Translate(name)...)
-	return hasAny(words, "pay paid captured charged settled debited billing") ||
+	return HasAny(words, "pay paid captured charged settled debited billing") ||
 		slices.ContainsFunc(words, func(word string) bool { return streamOf(word) == "payment" })
 }

@@ -168,7 +168,7 @@ func (g glossary) translate(name string) (all []string) {
 		word := strings.Join(rest[:n], "_")
 		if parts := g.split(word, 4); parts != nil {
 			all = append(all, strings.Split(strings.Join(parts, "_"), "_")...)
-		} else if !hasAny([]string{word}, "de da do del della di du la of the") {
+		} else if !HasAny([]string{word}, "de da do del della di du la of the") {
 			all = append(all, word)
 		}
 		rest = rest[n:]
