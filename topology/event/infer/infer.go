@@ -49,8 +49,9 @@ func FromRecords(samples [][]byte, name, currency string) (*Shape, error) {
 	return g.infer()
 }
 
-// inferTopic proposes a mapping for a topic. The decided types, by the value that names them, replace those that it
-// would find. The value "" stands for all records of a topic that has no such values.
+// inferTopic proposes a mapping for a topic. Reconcile passes decided to override the inferred event types. Its keys
+// are values of the type column, and a type of 0 ignores those records. If the topic has no type column, the key ""
+// sets the type of all records.
 func inferTopic(samples [][]byte, name, currency string, decided map[string]event.Type) (*Shape, error) {
 	g := &guess{table: newTable(samples), chosen: map[string]*column{}, currency: currency, name: name, isTopic: true,
 		decided: decided}

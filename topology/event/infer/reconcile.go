@@ -272,9 +272,9 @@ func (r *reconciler) questions() (doubts []Doubt) {
 		ignored = append(ignored[:maxNamed], fmt.Sprintf("and %d more", len(ignored)-maxNamed))
 	}
 	if len(ignored) > 0 {
-		doubts = append(doubts, Doubt{"weir leaves out records that have an order id, and an amount or a word of " +
-			"failure: " + strings.Join(ignored, ", ") + ". If they place, pay, refund or cancel orders, " +
-			"map them (types)", slices.Sorted(maps.Keys(orders))})
+		doubts = append(doubts, Doubt{"weir ignores some records about orders, although they have an amount or " +
+			"their name suggests a failure: " + strings.Join(ignored, ", ") + ". If they place, pay, refund or " +
+			"cancel orders, map them (types)", slices.Sorted(maps.Keys(orders))})
 	}
 	return doubts
 }

@@ -13,6 +13,7 @@ const COLUMN = /"[^"]*=[^"]*"|[a-z_.]+=(?:NAME)?/g
 const COLUMNS = new RegExp(`(?:pass )?--column (?:${COLUMN.source})(?:(?: or)? --column (?:${COLUMN.source}))*`, 'g')
 
 const REWORDINGS: [RegExp, (...match: string[]) => string][] = [
+  [/choose another \(--currency\)/, () => 'change the currency under “Fields”'],
   [/ \((--[a-z]|weir import --)[^()]*\)/g, () => ''],
   [
     /(?<=leaves it open: )--.*/,

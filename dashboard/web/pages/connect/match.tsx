@@ -5,6 +5,7 @@ import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
 import { EVENTS, eventWord, plural, sentence } from '../../say.js'
 import { State, sentenceOf } from '../../parts.js'
+import { withoutFlags } from './flags.js'
 
 interface Matching {
   found: api.Connection
@@ -326,7 +327,7 @@ function Figures({ found: { figures, doubts } }: { found: api.Connection }) {
           <b class="b">{figures.sales.join(', ') || '0'}</b>
         </p>
         {doubts.map(doubt => (
-          <p class="sm">Check this: {doubt}.</p>
+          <p class="sm">Check this: {withoutFlags(doubt)}.</p>
         ))}
       </div>
     </section>
