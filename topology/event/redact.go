@@ -49,10 +49,21 @@ func (s *source) withoutCardNumbers(name string, text []byte) ([]byte, *Malforme
 // envelope or a list, and in JSON that is cut off.
 type memberName struct{ object, name string }
 
+// Limits that keep the cost of Redact linear.
+const (
+	// maxNameBytes is how much of the end of a name identifies a member. A name is looked up for each item of its list.
+	maxNameBytes = 256
+	// maxQuoting is how many strings Redact opens inside each other. Quoting them again doubles the backslashes at each
+	// level. Deeper JSON is masked as text.
+	maxQuoting = 5
+)
+
+func shortName(name string) string { return name[max(0, len(name)-maxNameBytes):] }
+
 func memberNameOf(path []step) (m memberName) {
 	for _, s := range path {
 		if s.name != "" && s.name != parentName {
-			m = memberName{m.name, s.name}
+			m = memberName{m.name, shortName(s.name)}
 		}
 	}
 	return m
@@ -122,7 +133,7 @@ func (p *Parser) Redact(record []byte) []byte {
 	if h == nil && !mayHaveCardNumberInJSON(record) {
 		return record
 	}
-	return p.redactJSON(record, "", h, nil)
+	return p.redactJSON(record, "", redaction{hider: h})
 }
 
 // mayHaveCardNumberInJSON also allows for escaped separators. PHP and Python escape a no-break space, and .NET a plus.
@@ -138,7 +149,7 @@ func (p *Parser) RedactKey(key string, value []byte) string {
 		return key
 	}
 	if strings.HasPrefix(key, "{") {
-		return string(p.redactJSON([]byte(key), keyName, nil, nil))
+		return string(p.redactJSON([]byte(key), keyName, redaction{}))
 	}
 	return maskCards(key, p.contentAt(memberName{name: keyName}), nil)
 }
@@ -151,9 +162,16 @@ func (p *Parser) RedactHeader(name string, value []byte) []byte {
 	return []byte(maskCards(string(value), p.contentAt(memberName{headersName, name}), nil))
 }
 
+// redaction is what redactJSON passes down to the JSON inside strings.
+type redaction struct {
+	hider   *hider    // nil keeps plain addresses
+	found   *[]string // collects the card numbers, unless it is nil
+	quoting int       // how many strings enclose the data
+}
+
 // redactJSON masks the card numbers in the value of the given member. It has its own tokenizer, because dead letters
 // are often not valid JSON.
-func (p *Parser) redactJSON(data []byte, member string, h *hider, found *[]string) []byte {
+func (p *Parser) redactJSON(data []byte, member string, r redaction) []byte {
 	out, at := make([]byte, 0, len(data)), memberName{name: member}
 	var outer []memberName
 	for len(data) > 0 {
@@ -166,13 +184,13 @@ func (p *Parser) redactJSON(data []byte, member string, h *hider, found *[]strin
 		case token[0] == '}' && len(outer) > 0:
 			outer, at = outer[:len(outer)-1], outer[len(outer)-1]
 		case len(outer) > 0 && next < len(data) && data[next] == ':':
-			at.name = string(unquoted(token))
+			at.name = shortName(string(unquoted(token)))
 			if strings.HasPrefix(at.name, "$number") && len(outer) > 0 { // MongoDB wraps numbers in objects
 				at = outer[len(outer)-1]
 			}
-			token = p.redactToken(token, memberName{}, nil, found)
+			token = p.redactToken(token, memberName{}, redaction{found: r.found, quoting: r.quoting})
 		default:
-			token = p.redactToken(token, at, h, found)
+			token = p.redactToken(token, at, r)
 			if token[0] == '"' && next < len(data) && strings.IndexByte(",]}", data[next]) < 0 {
 				at = memberName{} // a quote is missing, so names and values look alike from here on
 			}
@@ -208,26 +226,36 @@ func unquoted(token []byte) []byte {
 	return token
 }
 
-func (p *Parser) redactToken(token []byte, at memberName, h *hider, found *[]string) []byte {
-	if hidden := h.hide(token, at); hidden != nil {
+func (p *Parser) redactToken(token []byte, at memberName, r redaction) []byte {
+	if hidden := r.hider.hide(token, at); hidden != nil {
 		return hidden
 	}
 	if payload.IsBase64(token) && !p.readsWhole(at) { // neither masks nor erasure would find anything in base64
 		if inside := payload.Embedded(token); inside[0] != '"' {
-			return p.redactJSON(inside, at.name, h, found)
+			return p.redactJSON(inside, at.name, r)
 		}
 	}
-	mayEmbed := h != nil && bytes.Contains(token, []byte(`\"`))
+	mayEmbed := r.hider != nil && bytes.Contains(token, []byte(`\"`))
 	if !mayEmbed && !mayHaveCardNumberInJSON(token) {
 		return token
 	}
 	text, c, masked := string(unquoted(token)), p.contentAt(at), ""
 	isString, isValid := token[0] == '"', json.Valid(token)
-	if inside := payload.Embedded(token); isString && inside[0] != '"' && !payload.IsBase64(token) {
-		text, masked = string(inside), string(p.redactJSON(payload.DecodeData(inside), at.name, h, found))
-	} else if masked = maskCards(text, c, found); masked != text && isValid && !isString {
-		masked = cardMask
+	inside := payload.Embedded(token)
+	hasJSON := isString && inside[0] != '"' && !payload.IsBase64(token)
+	switch {
+	case hasJSON && r.quoting < maxQuoting:
+		r.quoting++
+		text, masked = string(inside), string(p.redactJSON(payload.DecodeData(inside), at.name, r))
+	case hasJSON: // what the outer member is says nothing about those inside
+		masked = maskCards(text, freeText, r.found)
+	default:
+		masked = maskCards(text, c, r.found)
+		if masked != text && isValid && !isString {
+			masked = cardMask
+		}
 	}
+
 	switch {
 	case masked == text:
 		return token
@@ -250,7 +278,7 @@ func (p *Parser) redactEncoded(record []byte) []byte {
 		return masked
 	}
 	var found []string
-	kept := p.redactJSON(decoded, "", nil, &found)
+	kept := p.redactJSON(decoded, "", redaction{found: &found})
 	if len(found) > maxReplaced {
 		return masked
 	}
