@@ -136,12 +136,13 @@ func (p *Parser) Redact(record []byte) []byte {
 	return p.redactJSON(record, "", redaction{hider: h})
 }
 
-// mayHaveCardNumberInJSON also allows for escaped separators. PHP and Python escape a no-break space, and .NET a plus.
+// mayHaveCardNumberInJSON also allows for escapes before digits. PHP and Python escape a no-break space, and .NET a
+// plus or a quote.
 func mayHaveCardNumberInJSON(data []byte) bool {
 	return mayHaveCardNumber(data) || escapedSeparator.Match(data)
 }
 
-var escapedSeparator = regexp.MustCompile(`\\u00(?i:a0|2[0bde])\d{4}`)
+var escapedSeparator = regexp.MustCompile(`\\u00(?i:a0|2[02bde])\d{4}`)
 
 // RedactKey is like Redact, for a record's key. It keeps a number that the redacted value has too, since that is an id.
 func (p *Parser) RedactKey(key string, value []byte) string {
@@ -235,7 +236,7 @@ func (p *Parser) redactToken(token []byte, at memberName, r redaction) []byte {
 			return p.redactJSON(inside, at.name, r)
 		}
 	}
-	mayEmbed := r.hider != nil && bytes.Contains(token, []byte(`\"`))
+	mayEmbed := r.hider != nil && (bytes.Contains(token, []byte(`\"`)) || bytes.Contains(token, []byte(`\u0022`)))
 	if !mayEmbed && !mayHaveCardNumberInJSON(token) {
 		return token
 	}

@@ -80,3 +80,13 @@ func TestRedactDoesNotCopyALongNameForEachItem(t *testing.T) {
 		t.Errorf("a record of %d bytes took %d, and ends with %s", len(record), used, got[len(got)-40:])
 	}
 }
+
+// .NET escapes the quotes of JSON inside a string as \u0022, whose digits run into those of a card number.
+func TestRedactOpensStringsWithEscapedQuotes(t *testing.T) {
+	p := mapped(t, placedOrder+"fields: {email: a.email}")
+	for text, secret := range map[string]string{`{"pan":"` + visa + `"}`: visa, `{"email":"ann@example.com"}`: "ann@"} {
+		if got := p.Redact([]byte(inStrings(text, 1))); bytes.Contains(got, []byte(secret)) {
+			t.Errorf("%s is stored as %s", text, got)
+		}
+	}
+}
