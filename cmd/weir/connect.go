@@ -15,14 +15,12 @@ import (
 	"weir/internal/app/env"
 	"weir/internal/files/connect"
 	"weir/internal/files/replay"
-	"weir/internal/operate/deadletters"
 	"weir/internal/shops/ingest"
 	"weir/topology/event"
 	"weir/topology/event/infer"
 	"weir/topology/metric"
 	"weir/topology/rule"
 	"weir/topology/spelling"
-	"weir/views/deadletter"
 	"weir/views/imports"
 )
 
@@ -356,7 +354,7 @@ To send them as live events instead, run:
 		next = fmt.Sprintf("To read the topics, restart weir up with its other flags as before:\n  weir up%s\n", config)
 	}
 	if len(c.files) == 0 {
-		next += c.replayStep(ctx, config)
+		next += replayAdvice(c.FindRefused(ctx, c.Env), config)
 	}
 	sources, err := ingest.LoadSources(&c.Config)
 	if err != nil {
@@ -370,44 +368,13 @@ To send them as live events instead, run:
 	return err
 }
 
-// replayStep returns the step that brings back the records that weir refused before it had their mapping, or "" if there
-// are none. That happens to a shop's own topic named orders, which weir reads in its own format by default.
-func (c *connection) replayStep(ctx context.Context, configFlag string) string {
-	refused, err := c.refusedSoFar(ctx)
-	if err != nil { // usual if weir has never run on this cluster
-		c.Logger.Debug("cannot read the dead letters", "error", err)
-		return ""
-	}
-	if refused.Total == 0 {
+// replayAdvice formats the command that brings refused records back. It returns "" if there are none.
+func replayAdvice(r connect.EarlierRefusals, configFlag string) string {
+	if r.Records == 0 {
 		return ""
 	}
 	return fmt.Sprintf("weir has already refused %s of these topics, and won't read them again by itself. After the "+
-		"restart, run this until none is left:\n  weir dead-letters replay --reason %s --topic %s%s\n",
-		spelling.Count(refused.Total, "record"), strings.Join(sortedNames(refused.Reasons), ","),
-		strings.Join(c.mappedTopics(), ","), configFlag)
-}
-
-// refusedSoFar lists the waiting dead letters of the proposal's topics.
-func (c *connection) refusedSoFar(ctx context.Context) (*deadletter.Listing, error) {
-	ctx, cancel := context.WithTimeout(ctx, deadLettersWithin)
-	defer cancel()
-	adm, err := c.Admin(ctx)
-	if err != nil {
-		return nil, err
-	}
-	defer adm.Close()
-	letters, err := deadletters.Open(&c.Config, adm, c.Logger)
-	if err != nil {
-		return nil, err
-	}
-	return complete(ctx, letters, &deadletter.Filter{Topics: c.mappedTopics(), Replayed: "exclude"}, 1)
-}
-
-func (c *connection) mappedTopics() (topics []string) {
-	for _, look := range c.Looks {
-		if look.Omitted == nil {
-			topics = append(topics, look.Topic)
-		}
-	}
-	return topics
+		"restart, check the figures of new orders. Then run this until it replays nothing more:\n"+
+		"  weir dead-letters replay --reason %s --topic %s%s\n",
+		spelling.Count(r.Records, "record"), strings.Join(r.Reasons, ","), strings.Join(r.Topics, ","), configFlag)
 }

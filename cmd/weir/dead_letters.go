@@ -17,7 +17,6 @@ import (
 	"weir/internal/operate/inspect"
 	"weir/topology/access"
 	"weir/topology/event"
-	"weir/topology/retry"
 	"weir/views/api"
 	"weir/views/deadletter"
 )
@@ -42,14 +41,11 @@ type letterStore interface {
 	Restore(context.Context, *deadletter.Order) (*deadletter.DismissalResult, error)
 }
 
-// deadLettersWithin bounds a command.
-const deadLettersWithin = time.Minute
-
 // deadLettersCommand is a command below weir dead-letters. use is how it is called.
 func deadLettersCommand(sys system, use string, c *cobra.Command,
 	run func(ctx context.Context, a *app, letters letterStore, args []string) error) *cobra.Command {
 	return below(sys, "dead-letters", use, c, func(ctx context.Context, a *app, args []string) error {
-		ctx, cancel := context.WithTimeout(ctx, deadLettersWithin)
+		ctx, cancel := context.WithTimeout(ctx, deadletters.Timeout)
 		defer cancel()
 		if a.AsksServer {
 			return run(ctx, a, inspect.DeadLetters{Env: a.Env}, args)
@@ -125,7 +121,7 @@ func (f *letterFilter) order(ctx context.Context, letters letterStore, command s
 		return nil, env.Usage(fmt.Errorf("missing dead-letter ids or reason; usage: weir dead-letters %s --reason REASON",
 			command))
 	}
-	_, err = complete(ctx, letters, chosen, 1)
+	_, err = deadletters.List(ctx, letters, chosen, 1)
 	return o, err
 }
 
@@ -135,21 +131,6 @@ func joined(reasons []event.Reason) string {
 		out = append(out, string(r))
 	}
 	return strings.Join(out, ", ")
-}
-
-// complete asks again while the topic is still being read.
-func complete(ctx context.Context, letters letterStore, f *deadletter.Filter, limit int,
-) (*deadletter.Listing, error) {
-	for {
-		l, err := letters.List(ctx, f, "", limit)
-		if err != nil || l.Unread == 0 {
-			return l, err
-		}
-		if !retry.Pause(ctx, time.Second) { // it looks at most once a second
-			return nil, fmt.Errorf("could not finish reading the dead-letter topic within %s: %w; %d records remain",
-				deadLettersWithin, ctx.Err(), l.Unread)
-		}
-	}
 }
 
 // Limits of what is listed.
@@ -175,7 +156,7 @@ func newDeadLettersList(sys system) *cobra.Command {
 		if !all {
 			chosen.Replayed = "exclude"
 		}
-		l, err := complete(ctx, letters, chosen, f.limit)
+		l, err := deadletters.List(ctx, letters, chosen, f.limit)
 		if err != nil {
 			return err
 		}

@@ -12,6 +12,7 @@
 //	topics.go   samples a cluster's topics
 //	past.go     runs the mappings on a topic's recent history
 //	command.go  what `weir connect` reads from a cluster and writes to a file
+//	refused.go  finds the records that were refused before they had a mapping
 //	serve.go    implements Connector for the view server
 //	routes.go   the feature and its routes
 package connect

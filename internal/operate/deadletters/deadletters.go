@@ -2,7 +2,9 @@
 package deadletters
 
 import (
+	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"time"
 
@@ -13,6 +15,7 @@ import (
 	"weir/internal/shops/settings"
 	"weir/topology"
 	"weir/topology/event"
+	"weir/topology/retry"
 	"weir/topology/schema/frame"
 	"weir/views/deadletter"
 	"weir/views/route"
@@ -32,6 +35,24 @@ func Open(cfg *configs.Config, adm *kadm.Client, log *slog.Logger) (*deadletter.
 		return nil, err
 	}
 	return open(cfg, inputs, adm, log, nil), nil
+}
+
+// Timeout limits a command's work on the dead letters.
+const Timeout = time.Minute
+
+// List returns the newest letters that match, once the whole topic has been read. The context should end after Timeout.
+func List(ctx context.Context, letters deadletter.DeadLetters, f *deadletter.Filter, limit int,
+) (*deadletter.Listing, error) {
+	for {
+		l, err := letters.List(ctx, f, "", limit)
+		if err != nil || l.Unread == 0 {
+			return l, err
+		}
+		if !retry.Pause(ctx, time.Second) { // it looks at most once a second
+			return nil, fmt.Errorf("could not finish reading the dead-letter topic within %s: %w; %d records remain",
+				Timeout, ctx.Err(), l.Unread)
+		}
+	}
 }
 
 // open is Open that can also resend to the receivers in the stored settings, which may be nil.
