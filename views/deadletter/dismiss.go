@@ -43,7 +43,7 @@ func (r *Reader) noteAll(ctx context.Context, o *Order, action string, applies f
 	if err := r.look(ctx); err != nil {
 		return nil, err
 	}
-	ids, left := r.wanted(ctx, o)
+	ids, left := r.wanted(ctx, o, oldestFirst)
 	spans, err := r.spansToEnd(ctx, ids)
 	if err != nil {
 		return nil, client.Diagnose(r.cfg.Kafka, err)

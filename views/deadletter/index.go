@@ -151,18 +151,49 @@ func (x *index) page(f *Filter, cursor string, limit int) (*Page, error) {
 	return p, nil
 }
 
-// choose is what a filter chooses, oldest first, so that replayed records keep their order.
-func (x *index) choose(f *Filter, limit int) (chosen []*Letter, left int) {
+// matching returns the letters that a filter chooses, oldest first, so that replayed records keep their order.
+func (x *index) matching(f *Filter) (found []candidate) {
 	for _, l := range slices.Backward(x.letters) {
-		switch {
-		case !f.has(l):
-		case len(chosen) < limit:
-			chosen = append(chosen, l)
-		default:
-			left++
+		if f.has(l) {
+			found = append(found, candidate{l.id, l.At, l.Replay.Can})
 		}
 	}
-	return chosen, left
+	return found
+}
+
+// candidate is a letter that a request's filter matches.
+type candidate struct {
+	id        ID
+	at        time.Time
+	canReplay bool
+}
+
+// priority says which letters a request takes if more match than its limit allows.
+type priority int
+
+const (
+	oldestFirst priority = iota
+	// replayableFirst keeps letters that would be refused again from filling every request, since they stay waiting.
+	replayableFirst
+)
+
+// choose returns up to limit of the candidates, which must be sorted by age, and how many are left. It may reorder
+// its argument.
+func (p priority) choose(all []candidate, limit int) (ids []ID, left int) {
+	if p == replayableFirst && len(all) > limit {
+		rank := func(c candidate) int {
+			if c.canReplay {
+				return 0
+			}
+			return 1
+		}
+		slices.SortStableFunc(all, func(a, b candidate) int { return rank(a) - rank(b) })
+	}
+
+	for _, c := range all[:min(len(all), limit)] {
+		ids = append(ids, c.id)
+	}
+	return ids, len(all) - len(ids)
 }
 
 func cursorOf(l *Letter) string {

@@ -308,3 +308,28 @@ func TestLettersBeyondTheIndexAreReplayedOldestFirst(t *testing.T) {
 		}
 	}
 }
+
+// A mapping may ignore most records of its topic. Their letters stay waiting, and mustn't block the others.
+func TestLettersThatStayRefusedDoNotFillAReplay(t *testing.T) {
+	for name, stuck := range map[string]int{"in the index": 20, "beyond the index": maxLetters} {
+		t.Run(name, func(t *testing.T) {
+			p := openPost(t, func(key, _ []byte) error {
+				if string(key) == "ignored" {
+					return event.ErrIgnored
+				}
+				return nil
+			})
+			p.create(3)
+			var records []*kgo.Record
+			for i := range stuck {
+				records = append(records, refused(0, int64(i), badMoney, "ignored", "{}"))
+			}
+			p.send(append(records, refused(0, int64(stuck), badMoney, "o-1", "{}"))...)
+
+			report, err := p.Replay(t.Context(), &Order{Filter: Filter{Reasons: []string{"bad_money"}}, Limit: 10})
+			if err != nil || report.Counts[StatusReplayed] != 1 || report.Counts[StatusRefused] != 9 {
+				t.Errorf("got %+v, %v; want 1 replayed and 9 refused", report, err)
+			}
+		})
+	}
+}

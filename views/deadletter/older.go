@@ -5,7 +5,6 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -18,7 +17,7 @@ const scanWithin = replayWithin / 2
 // oldest scans the whole topic and returns the oldest dead letters that match f and are waiting, and the
 // number of matches beyond the limit. A single bug can produce far more dead letters than the index holds, and all of
 // them must be replayable.
-func (r *Reader) oldest(ctx context.Context, f *Filter, limit int) (ids []ID, left int, err error) {
+func (r *Reader) oldest(ctx context.Context, f *Filter, limit int, pick priority) (ids []ID, left int, err error) {
 	ctx, cancel := context.WithTimeout(ctx, scanWithin)
 	defer cancel()
 	starts, ends, err := r.span(ctx)
@@ -29,32 +28,34 @@ func (r *Reader) oldest(ctx context.Context, f *Filter, limit int) (ids []ID, le
 	for p, end := range ends {
 		all[p] = client.Span{From: starts[p], To: end}
 	}
-	refusedAt, dismissed := map[ID]time.Time{}, map[ID]time.Time{}
+	waiting, dismissed := map[ID]candidate{}, map[ID]candidate{}
 	err = client.EachRecord(ctx, r.cfg.Kafka, r.cfg.Topic, all, func(rec *kgo.Record) error {
 		switch l, n := decode(rec, 0); {
 		case n != nil: // a note always follows its dead letter, in the same partition
-			at, isKnown := refusedAt[n.letter]
+			c, isKnown := waiting[n.letter]
 			if !isKnown {
-				at, isKnown = dismissed[n.letter]
+				c, isKnown = dismissed[n.letter]
 			}
-			delete(refusedAt, n.letter)
+			delete(waiting, n.letter)
 			delete(dismissed, n.letter)
 			if isKnown && n.action == actionDismiss {
-				dismissed[n.letter] = at
+				dismissed[n.letter] = c
 			} else if isKnown && n.action == actionRestore {
-				refusedAt[n.letter] = at
+				waiting[n.letter] = c
 			}
 		case l != nil && f.has(l):
-			refusedAt[l.id] = l.At
+			canReplay := pick == replayableFirst && judge(l, r.checksFor(l), rec.Key, rec.Value).Can
+			waiting[l.id] = candidate{l.id, l.At, canReplay}
 		}
 		return nil
 	})
 	if err != nil {
 		return nil, 0, err
 	}
-	ids = slices.SortedFunc(maps.Keys(refusedAt), func(a, b ID) int {
-		return cmp.Or(refusedAt[a].Compare(refusedAt[b]), cmp.Compare(a.Partition, b.Partition),
-			cmp.Compare(a.Offset, b.Offset))
+	byAge := slices.SortedFunc(maps.Values(waiting), func(a, b candidate) int {
+		return cmp.Or(a.at.Compare(b.at), cmp.Compare(a.id.Partition, b.id.Partition),
+			cmp.Compare(a.id.Offset, b.id.Offset))
 	})
-	return ids[:min(len(ids), limit)], max(len(ids)-limit, 0), nil
+	ids, left = pick.choose(byAge, limit)
+	return ids, left, nil
 }

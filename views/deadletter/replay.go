@@ -76,7 +76,11 @@ func (r *Reader) Replay(ctx context.Context, o *Order) (*Report, error) {
 		return nil, err
 	}
 	w := &writing{reader: r, order: o, outcomes: map[ID]*ReplayOutcome{}}
-	ids, left := r.wanted(ctx, o)
+	pick := replayableFirst
+	if o.Force {
+		pick = oldestFirst
+	}
+	ids, left := r.wanted(ctx, o, pick)
 	report := &Report{Counts: map[string]int{}, Left: left}
 	chosen := w.choose(ids)
 	var err error
@@ -126,25 +130,22 @@ type writing struct {
 }
 
 // wanted returns the letters that an order names, or the waiting ones that its filter matches, and how many more match.
-func (r *Reader) wanted(ctx context.Context, o *Order) (ids []ID, left int) {
+func (r *Reader) wanted(ctx context.Context, o *Order, pick priority) (ids []ID, left int) {
 	if len(o.IDs) > 0 {
 		return o.IDs, 0
 	}
 	f := o.Filter
 	f.Replayed = "exclude"
 	r.mu.Lock()
-	letters, left := r.index.choose(&f, o.Limit)
+	ids, left = pick.choose(r.index.matching(&f), o.Limit)
 	isPartial := r.index.leftOut > 0
 	r.mu.Unlock()
 	if isPartial {
-		ids, left, err := r.oldest(ctx, &f, o.Limit)
+		ids, left, err := r.oldest(ctx, &f, o.Limit, pick)
 		if err == nil {
 			return ids, left
 		}
 		r.cfg.Logger.Warn("cannot read all dead letters; choosing from the newest ones", "error", err)
-	}
-	for _, l := range letters {
-		ids = append(ids, l.id)
 	}
 	return ids, left
 }
