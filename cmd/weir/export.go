@@ -189,6 +189,6 @@ func sinkPostgres(ctx context.Context, a *app, _ []string) error {
 	}
 	return a.node().RunSink(ctx, target, func(metrics *metric.Current, r *prometheus.Registry) (node.Copier, error) {
 		return postgres.New(postgres.Config{Kafka: a.Kafka, Names: a.Names(), Database: a.Sink.Postgres,
-			Metrics: metrics, Logger: a.Logger, Registry: r})
+			Metrics: metrics, Logger: a.Logger, Registry: r, PublicURL: strings.TrimRight(a.Serve.PublicURL, "/")})
 	})
 }

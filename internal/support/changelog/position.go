@@ -4,9 +4,12 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/topology/client"
 	"weir/views/sink"
@@ -35,6 +38,24 @@ func Find(positions []*Position, topic string, partition int32) *Position {
 		}
 	}
 	return nil
+}
+
+// Reached is how far a store has read a partition, for checks without a Follower.
+type Reached struct {
+	TopicID string
+	Next    int64
+	Proof   client.Proof
+}
+
+// Verify returns a client.ErrHistoryLost if the partition, as it is now, doesn't have the history that was read.
+func (r Reached) Verify(ctx context.Context, cl *kgo.Client, is sink.Partition) error {
+	switch {
+	case r.TopicID != is.TopicID:
+		return fmt.Errorf("%w: it has another id", client.ErrHistoryLost)
+	case r.Next > is.End:
+		return fmt.Errorf("%w: it ends at offset %d, but had reached %d", client.ErrHistoryLost, is.End, r.Next)
+	}
+	return r.Proof.Verify(ctx, cl, is.Topic, is.Partition)
 }
 
 // Gaps says when a store reads a partition again because it may have missed deletions.

@@ -5,8 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/twmb/franz-go/pkg/kgo"
-
+	"weir/internal/support/changelog"
 	"weir/topology/client"
 	"weir/views/sink"
 )
@@ -22,7 +21,7 @@ func (l *Lake) resume(ctx context.Context, was *tableProgress, p sink.Partition,
 		return start, nil
 	}
 
-	err := from.verify(ctx, l.kafka, p)
+	err := changelog.Reached{TopicID: from.TopicID, Next: from.Next, Proof: from.Proof}.Verify(ctx, l.kafka, p)
 	why := "the row format or the metric definitions changed"
 	switch {
 	case err == nil && from.Content == content:
@@ -41,15 +40,4 @@ func (l *Lake) resume(ctx context.Context, was *tableProgress, p sink.Partition,
 	l.log.Warn("rereading table from the beginning; keeping the rows that Kafka no longer has", "topic", p.Topic,
 		"partition", p.Partition, "reason", why)
 	return start, nil
-}
-
-// verify returns a client.ErrHistoryLost if the partition doesn't have the history that led to the position.
-func (at position) verify(ctx context.Context, cl *kgo.Client, p sink.Partition) error {
-	switch {
-	case at.TopicID != p.TopicID:
-		return fmt.Errorf("%w: it has another id", client.ErrHistoryLost)
-	case at.Next > p.End:
-		return fmt.Errorf("%w: it ends at offset %d, but had reached %d", client.ErrHistoryLost, p.End, at.Next)
-	}
-	return at.Proof.Verify(ctx, cl, p.Topic, p.Partition)
 }

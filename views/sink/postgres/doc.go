@@ -8,6 +8,7 @@
 //	database.go   connects, and creates and migrates the tables
 //	session.go    the lock, and the checks of pooler, encoding and timeouts that it relies on
 //	positions.go  Kafka offsets stored in the database
+//	writer.go     keeps a restored copy of weir away from its original's schema
 //	follow.go     consumes the tables' topics
 //	batch.go      converts one transaction's records to rows
 //	metrics.go    converts metric records, which can come in two parts

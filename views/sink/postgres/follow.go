@@ -77,6 +77,9 @@ func (s *Sink) follow(ctx context.Context, conn *pgx.Conn) error {
 	if len(f.known) == 0 {
 		return errNoTables
 	}
+	if err := f.claim(ctx, cl); err != nil {
+		return err
+	}
 	if err := keepAlive(ctx, conn, checkEvery, func(ctx context.Context) error {
 		return f.rows.Learn(ctx, s.cfg.Kafka, f.admin, s.cfg.Names)
 	}); err != nil {

@@ -24,6 +24,8 @@ type Config struct {
 	Metrics  *metric.Current
 	Logger   *slog.Logger
 	Registry prometheus.Registerer
+	// PublicURL distinguishes a restored copy from its original, whose schema it must not take.
+	PublicURL string
 }
 
 // Sink keeps a database up to date.
