@@ -78,4 +78,34 @@ export function pipelineLetters(at) {
     await shows(later, 'the Inbox', `String(/couldn’t be processed/.test(document.body.innerText))`, 'false')
     await close(later)
   })
+
+  test('the connect page replays what was refused before its topic had a mapping', async t => {
+    const shop = await Shop.empty()
+    t.after(() => shop.close())
+    const placed = id => JSON.stringify({ type: 'OrderPlaced', order_no: id, created: new Date(), total: '12.50' })
+    const file = join(shop.folder, 'own.ndjson'), lax = join(shop.folder, 'lax.yaml')
+    writeFileSync(file, ['A-1', 'A-2'].map(placed).join('\n'))
+    const fields = { id: 'order_no', time: 'created', order_id: 'order_no' }
+    const mapping = { constants: { type: 'order.created' }, fields }
+    writeFileSync(lax, JSON.stringify({ sources: [{ topic: 'orders', mapping }] }))
+    await shop.run('replay', file, '--config', lax, '--speed', 'max', '--log-level', 'error')
+    await until('two dead letters', async () => (await shop.get('/v1/dead-letters')).total === 2)
+
+    const page = await open(at().browser, shop.url + '/connect/kafka', { author: 'ana' })
+    await page.click('button:has-text("Analyze")')
+    await shows(page, 'the question', text('[aria-labelledby=p-sample]'), /change the currency under “Fields”\./)
+    await page.click('text=Get configuration >> nth=-1')
+    await shows(page, 'the step', text('.replay-step'), /refused 2 records.*None can be replayed yet/)
+    assert.deepEqual(await accessible(page, 'the configuration'), [])
+
+    writeFileSync(join(shop.folder, 'weir.yaml'), await page.textContent('pre.raw'))
+    page.serverAway = true
+    await shop.crash()
+    await shop.start()
+    await page.click('text=Replay 2 records')
+    await page.waitForSelector('.replay-step', { state: 'detached' })
+    for (const id of ['A-1', 'A-2'])
+      await until('order ' + id, async () => (await shop.get('/v1/orders/' + id)).timeline.length === 1)
+    await close(page)
+  })
 }

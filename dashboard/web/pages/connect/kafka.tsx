@@ -9,6 +9,7 @@ import { Match, sourceOf } from './match.js'
 import { tell } from '../../notice.js'
 import { Past, Watch } from './past.js'
 import { Asked, State, copy, sentenceOf } from '../../parts.js'
+import { ReplayStep } from './refused.js'
 import { useUnsaved } from '../../router.js'
 import { plural } from '../../say.js'
 import { catalogue } from '../../store.js'
@@ -95,7 +96,7 @@ export function Kafka() {
           <Icon name="undo" size="14" />
         </a>
         <h1>Your own events, from Kafka</h1>
-        <p>These steps only read your data. Nothing is stored or changed.</p>
+        <p>These steps read your data, and give you a configuration to save.</p>
       </div>
       <ol class="stages-l">
         {STEPS.map((word, i) => (
@@ -120,9 +121,7 @@ export function Kafka() {
       {step === 1 && shown && <Match found={shown} samples={samples} busy={busy} onChange={change} />}
       {step === 2 && <Past samples={samples} mappings={mappings} />}
       {step === 3 && <Watch samples={samples} mappings={mappings} />}
-      {step === LAST && found && (
-        <Configuration found={found} fromFile={samples.some(s => !s.topic)} onTake={() => take(true)} />
-      )}
+      {step === LAST && found && <Configuration found={found} samples={samples} onTake={() => take(true)} />}
       {step > 0 && step < LAST && found && (
         <div class="row wrap ahead">
           <span class="muted sm">
@@ -327,7 +326,16 @@ function Paste({ busy, onChoose, onProblem }: Choosing) {
   )
 }
 
-function Configuration({ found, fromFile, onTake }: { found: api.Connection; fromFile: boolean; onTake: () => void }) {
+interface Configured {
+  found: api.Connection
+  samples: api.Sample[]
+  onTake: () => void
+}
+
+function Configuration({ found, samples, onTake }: Configured) {
+  const isDemo = catalogue.value?.overview.demo
+  const fromFile = samples.some(s => !s.topic)
+  const topics = found.sources.filter((s, i) => !s.problem && samples[i]?.topic).map(s => s.topic)
   const href = 'data:application/yaml;charset=utf-8,' + encodeURIComponent(found.config)
   const copyIt = async () => {
     const copied = await copy(found.config)
@@ -363,7 +371,7 @@ function Configuration({ found, fromFile, onTake }: { found: api.Connection; fro
               Save it as <code>weir.yaml</code>. If that file already exists, add these entries to its{' '}
               <code>sources</code> section, and keep the ones that you still use.
             </li>
-            {catalogue.value?.overview.demo ? (
+            {isDemo ? (
               <li>
                 Stop the demo, and start weir with a new data folder: <code>weir up --data my-shop</code>.
               </li>
@@ -372,6 +380,7 @@ function Configuration({ found, fromFile, onTake }: { found: api.Connection; fro
                 Restart <code>weir up</code>, or <code>weir process</code> and <code>weir serve</code>.
               </li>
             )}
+            {!isDemo && topics.length > 0 && <ReplayStep topics={topics} />}
             {fromFile && (
               <li>
                 Import a file of past events under Connections, or with <code>weir import orders.csv</code>.

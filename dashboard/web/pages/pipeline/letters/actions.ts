@@ -11,8 +11,8 @@ export const changes = signal(0)
 /** While a change is under way, further clicks do nothing. */
 export const isBusy = signal(false)
 
-/** Letters by their ids, or those of one reason that were refused before a time. */
-export type Choice = { ids: string[] } | { reason: string[]; to: string }
+/** Letters by their ids, or those of some reasons and topics that were refused before a time. */
+export type Choice = { ids: string[] } | { reason: string[]; topic?: string[]; to: string }
 
 /** The server takes this many letters in one request. */
 const BATCH = 1000
