@@ -327,7 +327,7 @@ function Figures({ found: { figures, doubts } }: { found: api.Connection }) {
           <b class="b">{figures.sales.join(', ') || '0'}</b>
         </p>
         {doubts.map(doubt => (
-          <p class="sm">Check this: {withoutFlags(doubt)}.</p>
+          <p class="sm connect-doubt">Check this: {withoutFlags(doubt)}.</p>
         ))}
       </div>
     </section>

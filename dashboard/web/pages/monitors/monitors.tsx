@@ -168,10 +168,10 @@ function One({ id }: { id: string }) {
         {m && !d.edited && hasRole('analyst') && (
           <>
             <AddToBoard of={{ show: 'incidents', title: m.title, query: 'status=all&monitor=' + id }} />
-            <button class="btn" onClick={() => d.put('', withKeys(d.text, { paused: !m.paused }))}>
+            <button class="btn s" onClick={() => d.put('', withKeys(d.text, { paused: !m.paused }))}>
               {m.paused ? 'Resume monitor' : 'Pause monitor'}
             </button>
-            <button class="btn" onClick={() => d.remove('')}>
+            <button class="btn s" onClick={() => d.remove('')}>
               Remove
             </button>
           </>
