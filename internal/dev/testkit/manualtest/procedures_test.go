@@ -17,6 +17,8 @@ var procedures = map[string]string{
 	"backup: Restore a snapshot of Kafka's disks": "TestOldFoldersAreRebuiltAfterASnapshot " +
 		"TestRowsSurviveASnapshotOfKafka",
 
+	"mappings: Bring back refused records": "TestADeadLetterIsReplayedWithItsHeaders TestDashboardInABrowser",
+
 	"contributing: Add a group":           "TestEveryGroupIsFullyDescribed TestEveryGroupIsWiredAsTheTableSays",
 	"contributing: Add a preset":          "TestTheGuidesExampleLoads TestSamplesGiveTheirFigures",
 	"boards: Boards":                      "TestDashboardInABrowser",
