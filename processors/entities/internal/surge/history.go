@@ -132,6 +132,7 @@ func (s *Shop) foldBefore(end int32) {
 	s.open = slices.Delete(s.open, 0, s.openFrom(end))
 	s.folded = end
 	s.trimLog()
+	maps.DeleteFunc(s.entries, func(minute int32, _ minuteEntries) bool { return minute < end })
 
 	// Baselines read the older hours only once a day.
 	const cachedHours = 3*day + 2*hour

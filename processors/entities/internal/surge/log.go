@@ -161,37 +161,68 @@ func (s *Shop) revise(events map[eventID]*logged, encoded []byte, isFresh bool) 
 	}
 }
 
-// summarize builds the summaries of some open minutes from the log. Any payment that arrives before its order causes
-// this, and a minute of an attack has thousands of events, so it runs once per step and decodes none of their texts.
+// minuteEntries is what the log says about each payment of one minute.
+type minuteEntries map[eventID]entry
+
+// put applies the next observation of an event.
+func (m minuteEntries) put(o *table.Observation, order uint32) {
+	id := eventID{o.AtMs, o.IDHash}
+	if _, isKnown := m[id]; !takesEffect(o, isKnown) {
+		return
+	}
+
+	if p, isPayment := paymentOf(o); isPayment {
+		m[id] = entryOf(o, &p, order)
+	} else {
+		delete(m, id)
+	}
+}
+
+// The entries of a revised minute stay in memory if it has manyEntries, and is among the last keptMinutes of those.
+const manyEntries, keptMinutes = 256, 2
+
+// summarize builds the summaries of some open minutes again. Any payment that arrives before its order causes this, and
+// a minute of an attack has thousands of events. So it runs once per step, and reads such a minute's log only once.
 func (s *Shop) summarize(minutes map[int32]bool) {
 	if len(minutes) == 0 {
 		return
 	}
+	s.readEntries(minutes)
 	for minute := range minutes {
-		*s.minuteAt(minute) = summary{}
+		sum := s.minuteAt(minute)
+		*sum = summary{}
+		for _, e := range s.entries[minute] { // in any order, because adding to a sample is commutative
+			sum.addEntry(e)
+		}
 	}
 
-	entries := map[eventID]entry{}
+	maps.DeleteFunc(s.entries, func(_ int32, m minuteEntries) bool { return len(m) < manyEntries })
+	for len(s.entries) > keptMinutes {
+		delete(s.entries, slices.Min(slices.Collect(maps.Keys(s.entries))))
+	}
+}
+
+// readEntries reads those of some minutes from the log whose entries aren't in memory. It decodes none of their texts.
+func (s *Shop) readEntries(minutes map[int32]bool) {
+	missing := map[int32]bool{}
+	for minute := range minutes {
+		if s.entries[minute] == nil {
+			missing[minute], s.entries[minute] = true, minuteEntries{}
+		}
+	}
+	if len(missing) == 0 {
+		return
+	}
+
 	var o table.Observation
-	s.eachLogged(minutes, math.MaxInt, func(encoded []byte, _ bool) {
+	s.eachLogged(missing, math.MaxInt, func(encoded []byte, _ bool) {
 		orderID, err := o.ParseWithoutTexts(encoded)
 		if err != nil {
 			s.fail(corrupt(err))
 			return
 		}
-		id := eventID{o.AtMs, o.IDHash}
-		if _, isKnown := entries[id]; !takesEffect(&o, isKnown) {
-			return
-		}
-		if p, isPayment := paymentOf(&o); isPayment {
-			entries[id] = entryOf(&o, &p, orderHashOfBytes(orderID))
-		} else {
-			delete(entries, id)
-		}
+		s.entries[minuteOf(o.AtMs)].put(&o, orderHashOfBytes(orderID))
 	})
-	for _, e := range entries { // in any order, because adding to a sample is commutative
-		s.minuteAt(minuteOf(e.atMs)).addEntry(e)
-	}
 }
 
 // isRevision reports whether an observation may replace an earlier one. A sample can't take anything back, so its
@@ -226,6 +257,9 @@ func (s *Shop) loadLog() {
 
 // addToMinute adds an observation to its minute's summary, or notes that the minute must be summarized again.
 func (s *Shop) addToMinute(o *table.Observation, revised map[int32]bool) {
+	if kept := s.entries[minuteOf(o.AtMs)]; kept != nil {
+		kept.put(o, orderHash(o.OrderID))
+	}
 	if isRevision(o) {
 		revised[minuteOf(o.AtMs)] = true
 		return

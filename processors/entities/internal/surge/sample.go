@@ -49,9 +49,10 @@ func (s *sample) find(hash uint32) (int, bool) {
 }
 
 func (s *sample) add(b buyer) {
-	i, isKnown := s.find(b.hash)
-	switch {
-	case b.hash < s.floor:
+	if b.hash < s.floor {
+		return
+	}
+	switch i, isKnown := s.find(b.hash); {
 	case !isKnown:
 		s.buyers = slices.Insert(s.buyers, i, b)
 		s.cut(storedBuyers)

@@ -31,6 +31,8 @@ type Shop struct {
 	open      []*openMinute       // sorted
 	hours     map[int32]*summary  // a cache, by their first minute
 	baselines map[int32]*baseline // a cache, by their end
+
+	entries map[int32]minuteEntries // a cache, by minute; see summarize
 }
 
 // Input is a record for rule.ShopEntity.
@@ -95,7 +97,8 @@ func (s *Shop) begin(rows Rows, row []byte) error {
 }
 
 func (s *Shop) reset(h header) {
-	*s = Shop{header: h, rows: s.rows, err: s.err, hours: map[int32]*summary{}, baselines: map[int32]*baseline{}}
+	*s = Shop{header: h, rows: s.rows, err: s.err, hours: map[int32]*summary{}, baselines: map[int32]*baseline{},
+		entries: map[int32]minuteEntries{}}
 }
 
 // followWatermark starts afresh if event time was far ahead and has been set back. Every new event would otherwise

@@ -237,3 +237,49 @@ func TestDamagedRowsAreReported(t *testing.T) {
 		}
 	}
 }
+
+// countedRows counts the rows that are read.
+type countedRows struct {
+	Rows
+	reads int
+}
+
+func (r *countedRows) Get(key string) ([]byte, error) {
+	r.reads++
+	return r.Rows.Get(key)
+}
+
+// The oracle is a detector that starts afresh for each step, and so reads the whole log.
+func TestRevisionsReadABusyMinuteOnlyOnce(t *testing.T) {
+	w := newTrade(t, 1)
+	for i := range 2 * manyEntries {
+		w.order(incident.Add(time.Duration(i)*50*time.Millisecond), w.guest(), "honest", "")
+	}
+	got, want := newDetector(t), newDetector(t)
+	got.step(0, w.observations[:2*manyEntries]...)
+	want.step(0, w.observations[:2*manyEntries]...)
+
+	for i := range 20 {
+		var o table.Observation
+		if _, err := o.Parse(w.observations[7*i]); err != nil {
+			t.Fatal(err)
+		}
+		o.Flags |= []uint8{table.FlagAgain, table.FlagUndone, table.FlagBackfill}[i%3]
+		record := o.Append(slices.Clone(w.observations[2*manyEntries+i]))
+
+		rows := &countedRows{Rows: got.stored}
+		out, err := got.Step(rows, got.own, &Input{Record: record, Grace: time.Hour})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if i > 0 && rows.reads > 0 {
+			t.Errorf("revision %d read %d rows", i, rows.reads)
+		}
+
+		got.own, want.Shop = out.Row, Shop{}
+		want.step(0, record)
+		if !reflect.DeepEqual(got.open, want.open) {
+			t.Fatalf("after revision %d, the minute's summary differs from that of its log", i)
+		}
+	}
+}
