@@ -3,6 +3,7 @@ package alerts
 import (
 	"cmp"
 	"slices"
+	"sort"
 	"strconv"
 
 	"weir/topology/rule"
@@ -138,8 +139,8 @@ func sameClause(f *table.Finding) func(*table.Pending) bool {
 }
 
 // numberOf is the number under which an event's hit is stored. An earlier version knew a hit by the hash of its event's
-// id alone, which a rolling upgrade mixes with today's number.
-func (s *step) numberOf(ofRule string, hit uint64) uint64 {
+// id alone, which a rolling upgrade mixes with today's number. The event's time is 0 if it isn't known.
+func (s *step) numberOf(ofRule string, hit uint64, atMs int64) uint64 {
 	if s.numbers == nil {
 		s.numbers = make(map[hitID]uint64, len(s.row.Pending)+len(s.in.more))
 		for _, p := range slices.Backward(s.row.Pending) {
@@ -150,7 +151,7 @@ func (s *step) numberOf(ofRule string, hit uint64) uint64 {
 		if a.Rule != ofRule {
 			continue
 		}
-		for _, h := range slices.Backward(a.HitsKept) {
+		for _, h := range slices.Backward(hitsAt(a, atMs)) {
 			if rule.HitOf(h.Hit, h.AtMs) == hit {
 				return h.Hit
 			}
@@ -162,6 +163,16 @@ func (s *step) numberOf(ofRule string, hit uint64) uint64 {
 	return hit
 }
 
+// hitsAt returns those of an alert's hits that may be at a time, which is 0 if it isn't known.
+func hitsAt(a *table.Alert, atMs int64) []*table.HitRef {
+	hits := a.HitsKept
+	if atMs == 0 || len(hits) < keptHits {
+		return hits
+	}
+	hits = hits[sort.Search(len(hits), func(i int) bool { return hits[i].AtMs >= atMs }):]
+	return hits[:sort.Search(len(hits), func(i int) bool { return hits[i].AtMs > atMs })]
+}
+
 // unite joins the parts of a hit that an instance of the earlier version has put under two numbers. Both are of one
 // time. The parts go to the number of the hit that is kept, or else to the lower one.
 func (s *step) unite() {
@@ -171,7 +182,7 @@ func (s *step) unite() {
 		if !isTimer && (i == 0 || s.row.Pending[i-1].AtMs != p.AtMs) {
 			continue
 		}
-		to := s.numberOf(p.Rule, p.Hit)
+		to := s.numberOf(p.Rule, p.Hit, 0)
 		if to < p.Hit || to != p.Hit && s.ref(p.Rule, to) != nil {
 			apart = append(apart, p)
 		}
@@ -198,7 +209,7 @@ func (s *step) finding(f *table.Finding) {
 			return
 		}
 	}
-	f.Hit = s.numberOf(f.Rule, f.Hit)
+	f.Hit = s.numberOf(f.Rule, f.Hit, f.AtMs)
 	if !f.Withdrawn { // later findings of the batch may have today's number
 		s.numbers[hitID{f.Rule, rule.HitOf(f.Hit, f.AtMs)}] = f.Hit
 	}
@@ -364,7 +375,8 @@ func (s *step) folded(f *table.Finding) bool {
 		if a.Rule != f.Rule || foldedHits(a) == 0 || f.AtMs < a.StartedMs || f.AtMs > a.LastMs {
 			continue
 		}
-		if compareHits(&table.HitRef{AtMs: f.AtMs, Hit: f.Hit}, a.HitsKept[oldestWhole(a)]) < 0 {
+		if MayHaveTrimmed(a, f.AtMs) &&
+			compareHits(&table.HitRef{AtMs: f.AtMs, Hit: f.Hit}, a.HitsKept[oldestWhole(a)]) < 0 {
 			return s.ref(f.Rule, f.Hit) == nil
 		}
 	}

@@ -133,7 +133,13 @@ func oldestWhole(a *table.Alert) int {
 
 // MayHaveTrimmed reports whether an alert may have had a hit at the given time of which only the count is left.
 func MayHaveTrimmed(a *table.Alert, atMs int64) bool {
-	return foldedHits(a) > 0 && len(a.HitsKept) > 0 && a.StartedMs <= atMs && atMs <= a.HitsKept[oldestWhole(a)].AtMs
+	if foldedHits(a) == 0 || len(a.HitsKept) == 0 || atMs < a.StartedMs {
+		return false
+	}
+
+	// oldestWhole may read all hits, and it only chooses between the second and the third.
+	second, third := a.HitsKept[min(1, len(a.HitsKept)-1)], a.HitsKept[min(2, len(a.HitsKept)-1)]
+	return atMs <= second.AtMs || atMs <= third.AtMs && atMs <= a.HitsKept[oldestWhole(a)].AtMs
 }
 
 // MayHaveDropped reports whether a full row may have dropped an alert with a hit at the given time.

@@ -1,6 +1,7 @@
 package alerts
 
 import (
+	"bytes"
 	"fmt"
 	"strconv"
 
@@ -24,7 +25,7 @@ const maxID = 200
 // parseFinding reads a record of weir-findings.
 func parseFinding(key string, value []byte) (*table.Finding, error) {
 	f := new(table.Finding)
-	if err := f.UnmarshalVT(value); err != nil {
+	if err := f.UnmarshalVTUnsafe(bytes.Clone(value)); err != nil { // one copy, instead of one for each of its texts
 		return nil, &event.Malformed{Reason: event.ReasonJSON, Detail: "invalid finding: " + err.Error()}
 	}
 	switch {

@@ -70,13 +70,18 @@ func Features(set *rule.Set, key string, row []byte, at event.UnixMilli) ([]Feat
 
 // Newest returns where the newest n events of an entity's row stand, newest first.
 func Newest(row []byte, n int) ([]*table.Place, error) {
-	var s scratch
-	if _, err := s.begin(row, nil); err != nil {
+	l, err := parseRow(row)
+	if err != nil {
 		return nil, err
 	}
+	refs, err := l.scan(row, nil)
+	if err != nil {
+		return nil, err
+	}
+
 	var places []*table.Place
-	for i := len(s.refs) - 1; i >= 0 && len(places) < n; i-- {
-		b := s.bytes(&s.refs[i])
+	for i := len(refs) - 1; i >= 0 && len(places) < n; i-- {
+		b := row[refs[i].off:][:refs[i].size]
 		if b[typeAt] == 0 { // withdrawn
 			continue
 		}

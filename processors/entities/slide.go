@@ -76,14 +76,35 @@ func (x *index) slide(p *span) *slide {
 	list := x.lists[p.r.Series]
 	left, entered := list[w.begin:p.begin], list[w.end:end]
 	w.begin, w.end = p.begin, end
-	w.moveTally(p, left, entered)
 	switch p.r.Agg {
+	case rule.Count, rule.Rate:
+		w.moveCount(p, left, entered)
 	case rule.Percentile:
+		w.moveCount(p, left, entered)
 		w.moveSorted(p, left, entered)
 	case rule.Distinct:
+		w.moveCount(p, left, entered)
 		w.moveDistinct(p, left, entered)
+	default:
+		w.moveTally(p, left, entered)
 	}
 	return w
+}
+
+// moveCount is like moveTally, for the aggregates that need only the number of entries.
+func (w *slide) moveCount(p *span, left, entered []entry) {
+	w.newer.n += p.count(entered) - p.count(left)
+}
+
+// count returns how many of the entries count.
+func (p *span) count(entries []entry) (n int64) {
+	if !p.filtered {
+		return int64(len(entries))
+	}
+	for range p.taken(entries) {
+		n++
+	}
+	return n
 }
 
 func (w *slide) moveTally(p *span, left, entered []entry) {
@@ -155,6 +176,9 @@ func (w *slide) moveSorted(p *span, left, entered []entry) {
 
 // moveDistinct updates the sets that have been built so far.
 func (w *slide) moveDistinct(p *span, left, entered []entry) {
+	if w.union == nil && !w.hasCounts {
+		return
+	}
 	for e := range p.taken(left) {
 		w.union = nil
 		if bits := same(p.s, e.bits); w.counts[bits] > 1 {

@@ -209,6 +209,7 @@ func (c *compiler) condition(r *Rule, def *Definition, fail func(string, error))
 		cond = &expr{op: opAnd, typ: Bool, kids: []*expr{cond, unlessKnown(nnf(unless, true))}}
 	}
 	r.on, r.condition = types, cond
+	r.readsObjections = r.BeforePayment() && cond.readsObjections()
 	alternatives, err := clauses(cond)
 	if err != nil {
 		fail(key, err)

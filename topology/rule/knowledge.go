@@ -41,4 +41,4 @@ func (e *expr) readsObjections() bool {
 
 // ReadsObjections reports whether the rule judges a checkout by what stands against other orders. That can be taken
 // back long after the rule's grace.
-func (r *Rule) ReadsObjections() bool { return r.BeforePayment() && r.condition.readsObjections() }
+func (r *Rule) ReadsObjections() bool { return r.readsObjections }

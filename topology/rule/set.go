@@ -109,6 +109,8 @@ type Rule struct {
 	condition *expr      // `when` and `unless` together; nil for an order rule
 	order     *orderRule // nil for other rules
 
+	readsObjections bool
+
 	scorers map[uint32]*scorer // by the clause number of their inputs
 
 	bands []band // those that the event alone decides, highest first

@@ -48,7 +48,9 @@ func (r *reader) hits(o *order, a *table.Alert) (reasons []reason) {
 			continue
 		}
 		if found, ok := r.reasonOf(o, a, assessment.FromOrder, h.Score, h.AtMs); ok {
-			found.Observed = observed(a, h)
+			if !r.isForStatus {
+				found.Observed = observed(a, h)
+			}
 			reasons = append(reasons, reason{found, h.AtMs})
 		}
 	}

@@ -105,7 +105,8 @@ func (j *Judge) StatusChange(orderID string, row *table.Order, now time.Time) (*
 	return r.judge(r.orders[orderID], now)
 }
 
-// StatusOnly is like StatusChange, but cheaper: the verdict may lack reasons that can't affect the status.
+// StatusOnly is like StatusChange, but cheaper: the verdict may lack reasons and details that can't affect the
+// status.
 func (j *Judge) StatusOnly(orderID string, row *table.Order, now time.Time) (*Verdict, *table.StatusChange, error) {
 	r := j.newReader()
 	r.isForStatus, r.orders[orderID] = true, newOrder(r.set, orderID, row)
@@ -189,7 +190,10 @@ func (j *Judge) weigh(o *order, all []reason) (assessment.Action, int64, []asses
 	isReported := slices.ContainsFunc(all, func(r reason) bool { return isFraudReport(r.Reason) })
 	open, settled, isAnyHeld := make([]assessment.Reason, 0, len(all)), []assessment.Reason(nil), false
 	for _, r := range all {
-		alone, _ := decide.Weigh([]assessment.Reason{r.Reason}, j.Thresholds)
+		var alone assessment.Action // it only matters after 3-D Secure
+		if passed {
+			alone, _ = decide.Weigh([]assessment.Reason{r.Reason}, j.Thresholds)
+		}
 		isOverruled := r.Source != assessment.FromAnalyst && (isConfirmed || isReported && !isDecision(r.Reason))
 		switch {
 		case isOverruled && r.Action == assessment.Approve: // good customers' accounts are taken over too
@@ -214,13 +218,16 @@ func (j *Judge) weigh(o *order, all []reason) (assessment.Action, int64, []asses
 
 // distinct keeps the first reason of each rule or list for each entity.
 func distinct(reasons []assessment.Reason) []assessment.Reason {
-	seen := map[[3]string]bool{}
-	return slices.DeleteFunc(reasons, func(r assessment.Reason) bool {
-		key := [3]string{cmp.Or(r.Rule, r.Title), r.List, r.Entity}
-		isRepeat := seen[key]
-		seen[key] = true
-		return isRepeat
-	})
+	kept := reasons[:0]
+	for _, r := range reasons {
+		isSame := func(k assessment.Reason) bool {
+			return cmp.Or(k.Rule, k.Title) == cmp.Or(r.Rule, r.Title) && k.List == r.List && k.Entity == r.Entity
+		}
+		if !slices.ContainsFunc(kept, isSame) {
+			kept = append(kept, r)
+		}
+	}
+	return kept
 }
 
 // approvals returns the reasons of the approve rules that match an order. They don't apply to an erased order, because
