@@ -39,11 +39,31 @@ const manyOrders = 16
 type reads struct {
 	keys []ref
 	busy bool // it listed an entity with many orders
+
+	// seen has some of the keys, each in the slot that it maps to. It is nil until there are manyReads.
+	seen *[seenReads]links.Key
 }
+
+// A ring's case reads most of its keys many times. Sorting out the repeats afterwards would take much longer.
+const manyReads, seenReads = 1024, 1 << 14
 
 // read records that the current computation depends on some keys.
 func (j *Joiner) read(keys ...ref) {
-	j.current.keys = append(roomFor(j.current.keys, len(keys)), keys...)
+	r := j.current
+	if len(r.keys) < manyReads {
+		r.keys = append(roomFor(r.keys, len(keys)), keys...)
+		return
+	}
+
+	if r.seen == nil {
+		r.seen = new([seenReads]links.Key)
+	}
+	for _, k := range keys {
+		if slot := &r.seen[k.key%seenReads]; *slot != k.key || k.key == 0 {
+			*slot = k.key
+			r.keys = append(roomFor(r.keys, 1), k)
+		}
+	}
 }
 
 // roomFor doubles a list's capacity if it lacks room for n more items. append would copy a ring's lists many times.
@@ -62,7 +82,7 @@ func (j *Joiner) trackAfter(r *reads, compute func()) *reads {
 	outer := j.current
 	j.current = r
 	compute()
-	j.current = outer
+	j.current, r.seen = outer, nil
 	slices.SortFunc(r.keys, func(a, b ref) int { return cmp.Compare(a.key, b.key) })
 	r.keys = slices.CompactFunc(r.keys, func(a, b ref) bool { return a.key == b.key })
 	return r

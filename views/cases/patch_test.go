@@ -201,6 +201,39 @@ func TestPatchedRingsEqualAFreshBuild(t *testing.T) {
 	}
 }
 
+func TestAPatchReadsOnlyTheOrdersThatHaveChanged(t *testing.T) {
+	f, on := newFollower(), windowAlert("device:bot", start, typologyCardTesting)
+	f.joiner.largeSize = 6
+	for i := range 40 {
+		id := fmt.Sprint("o", i)
+		row := paidOrder(start, "c"+id, "k"+id, "bot")
+		row.CapturedMinor, row.Entries[1].Type = 0, uint32(event.PaymentFailed)
+		f.setOrder(id, row)
+		on.HitsKept = append(on.HitsKept, &table.HitRef{OrderId: id, AtMs: start})
+		f.setAlerts(on.Entity, on)
+
+		f.joiner.recent, f.reads = recent{young: map[links.Key]fetched{}}, 0 // as in a ring that outgrows the cache
+		if _, err := f.update(); err != nil || i > 10 && f.reads > 1 {
+			t.Fatalf("order %d needed %d reads (%v)", i, f.reads, err)
+		}
+	}
+	check(t, "cases", dump(f.sorted()), dump(f.build(t)))
+}
+
+func TestRepeatedReadsAreNotedOnce(t *testing.T) {
+	j, keys := NewJoiner(nil, Options{}), 2*manyReads
+	noted := 0
+	read := j.track(func() {
+		for i := range 10 * keys {
+			j.read(itself.of(fmt.Sprint("order:", i%keys)))
+		}
+		noted = len(j.current.keys)
+	})
+	if len(read.keys) != keys || noted > 4*keys {
+		t.Errorf("got %d keys from %d notes, want %d", len(read.keys), noted, keys)
+	}
+}
+
 func TestADecisionOnAPatchedRingReadsNothingAgain(t *testing.T) {
 	f, on := newFollower(), windowAlert("device:bot", start, typologyCardTesting)
 	f.joiner.largeSize = 6

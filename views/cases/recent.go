@@ -96,6 +96,18 @@ func (j *Joiner) cacheWaitingRings() {
 	}
 }
 
+// unchangedOrder returns an order that a waiting ring has in memory, unless it has changed. The region may be nil.
+func (r *region) unchangedOrder(entity string) *order {
+	if r == nil {
+		return nil
+	}
+	key := links.KeyOf(entity)
+	if s := r.ring.spokes[key]; s != nil && s.entity == entity && !r.touched[key] {
+		return s.order
+	}
+	return nil
+}
+
 // listOf returns a short list that a waiting region has read, unless it has changed since.
 func (r *region) listOf(entity links.Key) (ids []string, ok bool) {
 	i, ok := slices.BinarySearchFunc(r.lists, entity,
@@ -135,6 +147,9 @@ func (j *Joiner) ordersOf(entity string) []string {
 func (j *Joiner) order(id string) *order {
 	entity := table.OrderEntity(id)
 	return j.fetch(entity, func() (fetched, error) {
+		if o := j.patching.unchangedOrder(entity); o != nil {
+			return fetched{order: o}, nil
+		}
 		row, err := j.source.Order(idOf(entity))
 		if len(row.GetEntries()) == 0 {
 			return fetched{}, err
