@@ -16,7 +16,8 @@ import (
 
 // CaseTables returns the tables that cases are made from.
 func (v *Views) CaseTables() queue.Tables {
-	t := caseTables{v.Alerts, v.Metrics, v.List, v.Facts, new(linkPace), new(caseProgress)}
+	t := caseTables{v.Alerts, v.Metrics, v.List, v.Facts, &linkPace{news: make(chan struct{}, 1)},
+		new(caseProgress)}
 	if v.Facts.remote != nil {
 		return &linkWatch{caseTables: t, remote: v.Facts.remote}
 	}
@@ -38,10 +39,13 @@ type linkPace struct {
 	asked  atomic.Pointer[[]int64] // offsets in the changelog
 	wanted atomic.Bool             // see Hurry
 	behind atomic.Bool             // the store didn't catch up in time for the last take
+
+	isLevel atomic.Bool   // at the last take, the store had all orders, so links won't change until the table does
+	news    chan struct{} // signalled when alerts or orders change
 }
 
 func (t caseTables) Watch() (take func() queue.Changes, stop func()) {
-	alerts, stopAlerts := t.alerts.Feed()
+	alerts, stopAlerts := t.alerts.feedWaking(t.pace.news)
 	orders, stopOrders := t.list.open(&LinkFeed{onlyRelinked: true})
 	take = func() (c queue.Changes) {
 		c.Alerts, c.AllAlerts = alerts.Take()
@@ -52,7 +56,7 @@ func (t caseTables) Watch() (take func() queue.Changes, stop func()) {
 	if t.list.stored == nil {
 		return take, func() { stopAlerts(); stopOrders() }
 	}
-	table, stopTable := t.list.orders.Feed()
+	table, stopTable := t.list.orders.feedWaking(t.pace.news)
 	return t.tracked(t.inStep(take, table), t.storedOffsets), func() { stopAlerts(); stopOrders(); stopTable() }
 }
 
@@ -85,7 +89,9 @@ func (t caseTables) inStep(take func() queue.Changes, table *Feed) func() queue.
 		_, isFilled := t.list.stored.links()
 		p.behind.Store(!isFilled || !t.list.stored.reaches(context.Background(), *p.asked.Load()))
 		visible := t.list.orders.Visible()
-		if lacks := t.list.stored.lacks(visible); !lacks || p.wanted.Load() && limit.allows(time.Now()) {
+		lacks := t.list.stored.lacks(visible)
+		p.isLevel.Store(!lacks && !p.behind.Load())
+		if !lacks || p.wanted.Load() && limit.allows(time.Now()) {
 			p.asked.Store(&visible)
 			if p.wanted.Store(false); lacks {
 				tasks.Wake(t.list.stored.facts.hurry)
@@ -97,6 +103,14 @@ func (t caseTables) inStep(take func() queue.Changes, table *Feed) func() queue.
 		}
 		return c
 	}
+}
+
+// News returns a channel that receives when there are new changes to take. It is nil if links may change silently.
+func (t caseTables) News() <-chan struct{} {
+	if !t.pace.isLevel.Load() {
+		return nil
+	}
+	return t.pace.news
 }
 
 // Hurry makes the next call to take wake the store.

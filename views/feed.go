@@ -4,10 +4,14 @@ import (
 	"sync"
 
 	"weir/internal/figures/derived"
+	"weir/internal/support/tasks"
 )
 
 // Feed collects the keys of a table's changed rows for a reader that polls. Its memory is bounded.
-type Feed struct{ changed derived.Changed[string] }
+type Feed struct {
+	changed derived.Changed[string]
+	wake    chan<- struct{} // signalled when the table has added keys; may be nil
+}
 
 // Note adds a key.
 func (f *Feed) Note(key string) { f.changed.Keep(key) }
@@ -19,8 +23,11 @@ func (f *Feed) Take() (keys []string, all bool) { return f.changed.Take() }
 type feeds struct{ open sync.Map }
 
 // Feed starts collecting the keys of changed rows, until stop is called.
-func (v *view) Feed() (f *Feed, stop func()) {
-	f = new(Feed)
+func (v *view) Feed() (f *Feed, stop func()) { return v.feedWaking(nil) }
+
+// feedWaking is like Feed, and signals a channel whenever there is something new to take.
+func (v *view) feedWaking(wake chan<- struct{}) (f *Feed, stop func()) {
+	f = &Feed{wake: wake}
 	v.feeds.open.Store(f, nil)
 	return f, func() { v.feeds.open.Delete(f) }
 }
@@ -36,6 +43,9 @@ func (s *feeds) note(partition int32, keys []string, many bool) {
 				f.changed.KeepAll()
 			} else {
 				f.changed.Keep(keys...)
+			}
+			if many || len(keys) > 0 {
+				tasks.Wake(f.wake)
 			}
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"weir/internal/figures/derived"
+	"weir/internal/support/tasks"
 	"weir/topology/lists"
 	"weir/topology/rulebook"
 	"weir/views/panics"
@@ -22,7 +23,8 @@ const (
 	// After each update the service rests for minRest, or as long as the budget requires.
 	minRest    = 100 * time.Millisecond
 	retryAfter = time.Second
-	// unusedRest replaces minRest until somebody reads cases.
+	// unusedRest replaces minRest until somebody reads cases. Later it does so while nobody watches and nothing
+	// changes, but then a change or a request ends it.
 	unusedRest = time.Second
 	// firstWait is how long a request waits for the first cases, before it is told to retry.
 	firstWait = 2 * time.Second
@@ -65,6 +67,7 @@ type Service struct {
 	wanted     chan struct{}      // closed by the first request
 	tried      chan struct{}      // closed once there are cases, or an update after a request has failed
 	syncs      chan chan struct{} // each is closed after the next update
+	asked      chan struct{}      // signalled by each request
 	askedAt    atomic.Int64       // the time of the last request, in Unix milliseconds
 
 	joined              chan struct{} // closed when there first are cases
@@ -103,7 +106,7 @@ func New(cfg Config) *Service {
 	}
 	cfg.Logger = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
 	s := &Service{cfg: cfg, wanted: make(chan struct{}), tried: make(chan struct{}), syncs: make(chan chan struct{}),
-		joined: make(chan struct{}), caughtUp: make(chan struct{})}
+		joined: make(chan struct{}), caughtUp: make(chan struct{}), asked: make(chan struct{}, 1)}
 	s.start = sync.OnceFunc(func() { close(s.wanted) })
 	s.noteJoined = sync.OnceFunc(func() { close(s.joined) })
 	s.release = sync.OnceFunc(func() { close(s.tried) })
@@ -124,6 +127,7 @@ var (
 // read is like peek, for requests from users and API clients.
 func (s *Service) read(ctx context.Context, fn func(*index)) (State, error) {
 	s.askedAt.Store(s.cfg.Now().UnixMilli())
+	tasks.Wake(s.asked)
 	return s.peek(ctx, fn)
 }
 
@@ -312,7 +316,12 @@ func (s *Service) Run(ctx context.Context) error {
 			close(done)
 		}
 		u.keep(ctx, pending, err == nil, false)
-		waiting = s.rest(ctx, rest)
+
+		var news <-chan struct{}
+		if err == nil && rest == minRest {
+			news = u.news()
+		}
+		waiting = s.rest(ctx, rest, news)
 	}
 	u.keep(context.WithoutCancel(ctx), nil, err == nil, true)
 	return nil
@@ -337,10 +346,19 @@ func (s *Service) fail(err error) bool {
 	return unexpected
 }
 
-// rest pauses until the next update, which a call of Sync brings forward. It returns the channels of those calls.
-func (s *Service) rest(ctx context.Context, d time.Duration) (waiting []chan struct{}) {
+// rest pauses until the next update, which a call of Sync brings forward. It returns the channels of those calls. With
+// a channel for news, it waits for that or for a request instead, up to unusedRest.
+func (s *Service) rest(ctx context.Context, d time.Duration, news <-chan struct{}) (waiting []chan struct{}) {
+	var asked <-chan struct{}
+	if news != nil {
+		asked = s.asked
+		d = time.Until(time.Now().Truncate(unusedRest).Add(unusedRest)) // when retry.Ticks wakes the process anyway
+	}
+
 	select {
 	case <-ctx.Done():
+	case <-news:
+	case <-asked:
 	case <-time.After(d):
 	case r := <-s.syncs:
 		waiting = append(waiting, r)

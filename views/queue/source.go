@@ -37,6 +37,12 @@ type lazy interface {
 	Hurry()
 }
 
+// signalling is implemented by Tables that can wake an idle service.
+type signalling interface {
+	// News returns a channel that receives when there are new changes to take, or nil if some may come silently.
+	News() <-chan struct{}
+}
+
 // resumable is implemented by Tables that can tell what has changed while the server was down.
 type resumable interface {
 	// Checkpoint returns how far the changes that were last taken reach, and a time before which they include everything.
@@ -60,6 +66,10 @@ type Changes struct {
 	AllAlerts bool        // any row of the alerts table may have changed
 	AllRows   bool        // any row of the orders table may have changed, but Entities is complete
 	AllOrders bool        // the index of links has been built or rebuilt
+}
+
+func (c *Changes) isEmpty() bool {
+	return len(c.Alerts)+len(c.Orders)+len(c.Entities) == 0 && !c.AllAlerts && !c.AllRows && !c.AllOrders
 }
 
 // source implements cases.Source.

@@ -36,6 +36,7 @@ type updater struct {
 	keeper
 
 	pace       pace
+	hadChanges bool            // the last update took some
 	builtLarge bool            // the last update rebuilt a large case
 	unread     map[string]bool // entities of large cases whose alerts have changed
 
@@ -54,6 +55,7 @@ func (u *updater) update(ctx context.Context, take func() Changes, isExact bool)
 		return err
 	}
 	changes := take()
+	u.hadChanges = !changes.isEmpty()
 	defer func() {
 		if err != nil && u.mayErase(&changes) {
 			u.dropCases()
@@ -101,7 +103,7 @@ func (u *updater) update(ctx context.Context, take func() Changes, isExact bool)
 	now := u.cfg.Now()
 	isOpen := func(c *cases.Case) bool { return !isDecided(u.index.find(c.ID).Status) }
 	if tables, ok := u.cfg.Tables.(lazy); ok && u.isUsed.Load() &&
-		(now.Sub(time.UnixMilli(u.askedAt.Load())) < watchedFor || slices.ContainsFunc(changed, isOpen)) {
+		(u.isWatched(now) || slices.ContainsFunc(changed, isOpen)) {
 		tables.Hurry()
 	}
 	if !u.pace.isWaiting() && now.Sub(u.shelvedAt).Abs() >= shelveEvery {
@@ -110,6 +112,20 @@ func (u *updater) update(ctx context.Context, take func() Changes, isExact bool)
 		u.evict()
 	}
 	return nil
+}
+
+// news returns the channel that announces the next changes, if there is nothing to do until then and nobody is looking
+// at cases. Otherwise it returns nil.
+func (u *updater) news() <-chan struct{} {
+	tables, ok := u.cfg.Tables.(signalling)
+	if !ok || u.hadChanges || u.pace.isWaiting() || u.pendingPurge() != nil || u.isWatched(u.cfg.Now()) {
+		return nil
+	}
+	return tables.News()
+}
+
+func (s *Service) isWatched(now time.Time) bool {
+	return now.Sub(time.UnixMilli(s.askedAt.Load())) < watchedFor
 }
 
 // mayErase reports whether the changes may erase a customer who is in a case.
