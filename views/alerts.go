@@ -34,6 +34,8 @@ type Alerts struct {
 	watchMu  sync.Mutex
 	watchers map[string]map[chan struct{}]struct{} // by entity
 	hub      func()
+
+	reported reportedCases
 }
 
 const (
@@ -70,13 +72,19 @@ func (a *Alerts) put(entity string, c *rows.Case) {
 }
 
 // RowChanged, ProgressChanged and Resync are the view's: they note and return.
-func (a *Alerts) RowChanged(key string) { a.changed.Note(key) }
+func (a *Alerts) RowChanged(key string) {
+	a.reported.add(key)
+	a.changed.Note(key)
+}
 
 // ProgressChanged notes that the watermark moved or a partition is there.
 func (a *Alerts) ProgressChanged() { a.changed.Signal() }
 
 // Resync notes that all rows have to be read again.
-func (a *Alerts) Resync() { a.changed.NoteAll() }
+func (a *Alerts) Resync() {
+	a.reported.gaps.Add(1)
+	a.changed.NoteAll()
+}
 
 var _ query.Listener = (*Alerts)(nil)
 
@@ -242,7 +250,7 @@ func (a *Alerts) renewAll(ctx context.Context) error {
 		return a.incomplete()
 	}
 	a.large.expire(time.Now())
-	seen := map[string]struct{}{}
+	seen, gaps := map[string]struct{}{}, a.reported.gaps.Load()
 	err := a.scan(firstKey, lastKey, func(key string, value []byte) error {
 		key = strings.Clone(key)
 		c, err := decodeCase(key, value)
@@ -250,6 +258,7 @@ func (a *Alerts) renewAll(ctx context.Context) error {
 			a.log.Error("cannot index some alerts; they won't appear in searches", "error", err)
 		}
 		seen[key] = struct{}{}
+		a.reported.add(key)
 		a.put(key, c)
 		return ctx.Err()
 	})
@@ -261,6 +270,7 @@ func (a *Alerts) renewAll(ctx context.Context) error {
 			a.index.Put(key, nil)
 		}
 	}
+	a.reported.closed.Store(gaps + 1)
 	a.indexed.Store(true)
 	a.watchMu.Lock()
 	defer a.watchMu.Unlock()

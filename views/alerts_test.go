@@ -122,6 +122,18 @@ func TestAlertsAreFoundAsTheirRowsChange(t *testing.T) {
 		t.Errorf("alerts of an order: %q", got)
 	}
 
+	if !v.Alerts.MayHave("card:1") || !v.Alerts.MayHave("ip:9") {
+		t.Error("a row from before the start is unknown")
+	}
+	until(t, "a missing row to need no lookup", func() bool { return !v.Alerts.MayHave("card:new") })
+	k.write(aCase("card:new", "c-1", alert.Closed))
+	until(t, "a new row to be known", func() bool { return v.Alerts.MayHave("card:new") })
+	k.write(row{topology.TableAlerts, "card:new", -1, nil})
+	until(t, "it to be deleted", func() bool {
+		c, err := v.Alerts.Case("card:new")
+		return c == nil && err == nil && find(t, v, "kind=card") == "a-1 "
+	})
+
 	told := make(chan struct{}, 1)
 	v.Alerts.Subscribe(func() {
 		select {

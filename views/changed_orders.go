@@ -1,6 +1,8 @@
 package views
 
 import (
+	"context"
+	"fmt"
 	"time"
 
 	"weir/internal/figures/derived"
@@ -23,6 +25,9 @@ func (o *Orders) Changed() (c *ChangedOrders, stop func()) {
 }
 
 func (c *ChangedOrders) note(partition int32, ids []string, many bool) {
+	if many || len(ids) > 0 {
+		defer c.keys.Signal()
+	}
 	if many {
 		c.keys.KeepAll()
 	}
@@ -32,6 +37,9 @@ func (c *ChangedOrders) note(partition int32, ids []string, many bool) {
 		}
 	}
 }
+
+// Wake returns a channel that receives when there may be something to take.
+func (c *ChangedOrders) Wake() <-chan struct{} { return c.keys.Wake() }
 
 // HasAny reports whether there is anything to take.
 func (c *ChangedOrders) HasAny() bool {
@@ -67,4 +75,24 @@ func (c *ChangedOrders) read(key derived.Key) error {
 	}
 	c.row.ResetVT()
 	return c.row.UnmarshalVTUnsafe(data)
+}
+
+// Page runs the callback for some of all orders, starting at a key, and returns where to continue. That is the zero key
+// after the last order. As in Take, the callback must not keep the row.
+func (c *ChangedOrders) Page(ctx context.Context, from derived.Key, fn func(derived.Key, *rows.Order) error,
+) (derived.Key, error) {
+	defer c.row.ResetVT()
+	return decoded[rows.Order]{view: c.orders.view, decode: c.decode}.Page(ctx, from, fn)
+}
+
+// decode is like Orders.decode, but reuses the row.
+func (c *ChangedOrders) decode(id string, data []byte) (*rows.Order, error) {
+	c.row.ResetVT()
+	if err := c.row.UnmarshalVTUnsafe(data); err != nil {
+		return nil, fmt.Errorf("order %q %w: %w", id, errUndecodable, err)
+	}
+	if c.row.IsAbsent() {
+		return nil, nil
+	}
+	return &c.row, nil
 }

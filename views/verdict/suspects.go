@@ -14,20 +14,25 @@ import (
 )
 
 // MayChangeStatus reports whether an order is worth a verdict, without reading another row. The callback says whether
-// an entity has alerts. It misses orders that only a later order holds; Affected finds those.
+// an entity has alerts. It may be nil if the caller knows that no alert or list has the order or any of its values. The
+// test misses orders that only a later order holds; Affected finds those.
 //
 // A leader calls it for every change of every order, so keep it cheap. It keeps no part of the row.
 func (j *Judge) MayChangeStatus(id string, row *table.Order, hasAlerts func(entity string) bool, now time.Time) bool {
 	if len(row.GetEntries()) == 0 {
 		return false
 	}
+	mayBeNamed := hasAlerts != nil
 	if len(row.Statuses) > 0 || len(row.Labels) > 0 && len(outcome.Against(row)) > 0 ||
-		j.hasLists() && len(j.Listed([]string{table.OrderEntity(rule.EntityID(id))}, "", now)) > 0 {
+		mayBeNamed && j.hasLists() && len(j.Listed([]string{table.OrderEntity(rule.EntityID(id))}, "", now)) > 0 {
 		return true
 	}
 	o := &order{id: id, row: row}
 	if !j.actsOn(o, now.UnixMilli()) {
 		return o.passedMs() == 0 && j.AnswersMayCount(id, now)
+	}
+	if !mayBeNamed {
+		return len(outcome.Against(row)) > 0 || j.AnswersMayCount(id, now)
 	}
 	entities := o.allEntities(j.Rules.Load())
 	return len(outcome.Against(row)) > 0 || slices.ContainsFunc(entities, hasAlerts) ||

@@ -21,6 +21,9 @@ type alerted struct {
 	// sums has a checksum of each entity's alerts, without their hits, by the entity's hash.
 	sums    map[uint64]uint64
 	isLarge map[uint64]bool // by the same hash; only the entities with a large alert
+	// codes counts the entities by their code, and uncoded counts those that have none.
+	codes   map[uint64]int32
+	uncoded int32
 	// large has the entities with a large alert that changed last, oldest first.
 	large []string
 	// surges has the times of the alerts on the whole shop, which no order lists among its entities.
@@ -50,7 +53,7 @@ func (s *alerted) put(entity string, c *table.Case) (hasAny, hasChanged bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.sums == nil {
-		s.sums, s.isLarge = map[uint64]uint64{}, map[uint64]bool{}
+		s.sums, s.isLarge, s.codes = map[uint64]uint64{}, map[uint64]bool{}, map[uint64]int32{}
 	}
 	if entity == rule.ShopEntity {
 		s.surges = surgeSpans(c)
@@ -67,7 +70,32 @@ func (s *alerted) put(entity string, c *table.Case) (hasAny, hasChanged bool) {
 	if s.sums[key] = sum; sum == 0 {
 		delete(s.sums, key)
 	}
+	if before == 0 && sum != 0 {
+		s.count(entity, 1)
+	} else if before != 0 && sum == 0 {
+		s.count(entity, -1)
+	}
 	return sum != 0, sum != before || isLarge != wasLarge
+}
+
+func (s *alerted) count(entity string, delta int32) {
+	code, ok := codeOf(entity)
+	switch {
+	case entity == rule.ShopEntity: // see surges
+	case !ok:
+		s.uncoded += delta
+	case s.codes[code]+delta == 0:
+		delete(s.codes, code)
+	default:
+		s.codes[code] += delta
+	}
+}
+
+// mayConcern reports whether an order with the given codes may have an entity with alerts.
+func (s *alerted) mayConcern(codes []uint64) bool {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return s.uncoded > 0 || slices.ContainsFunc(codes, func(code uint64) bool { return s.codes[code] > 0 })
 }
 
 // has reports whether an entity has alerts, and whether one of them is large.

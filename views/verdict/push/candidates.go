@@ -33,11 +33,12 @@ type candidate struct {
 	outlasts bool     // lists count for longer than maxCandidateAge
 }
 
-// put notes an order for which lists count until the given time, and reports whether it has become a candidate.
-func (c *candidates) put(id string, row *table.Order, untilMs int64, now time.Time) (isNew bool) {
+// put notes an order for which lists count until the given time. It returns the codes of its row, or nil if it isn't a
+// candidate, and whether it has just become one.
+func (c *candidates) put(id string, row *table.Order, untilMs int64, now time.Time) (codes []uint64, isNew bool) {
 	if untilMs < now.UnixMilli() {
 		delete(c.orders, id)
-		return false
+		return nil, false
 	}
 	isPlain := func(e *table.Entry) bool { return strings.Contains(e.EmailHash, "@") }
 	c.hasPlainEmails = c.hasPlainEmails || strings.Contains(row.EmailHash, "@") ||
@@ -46,7 +47,7 @@ func (c *candidates) put(id string, row *table.Order, untilMs int64, now time.Ti
 	if isNew = o == nil; isNew {
 		if len(c.orders) >= maxCandidates {
 			c.isPartial = true
-			return false
+			return nil, false
 		}
 		o = new(candidate)
 		c.orders[strings.Clone(id)] = o
@@ -56,7 +57,7 @@ func (c *candidates) put(id string, row *table.Order, untilMs int64, now time.Ti
 	if c.scratch = appendCodes(c.scratch[:0], row); !slices.Equal(c.scratch, o.codes[:o.ofRow]) {
 		o.codes, o.ofRow = slices.Concat(c.scratch, o.codes[o.ofRow:]), uint16(len(c.scratch))
 	}
-	return isNew
+	return o.codes[:o.ofRow], isNew
 }
 
 // putAnswers replaces the values that a candidate has from its answers at checkout.

@@ -33,6 +33,8 @@ func TestCodesAgreeWithTheLists(t *testing.T) {
 			}
 			stored := new(lists.Table)
 			stored.Put(lists.Entry{List: "block", Entity: entity})
+			listed := new(listedCodes)
+			listed.add(entity)
 			for value := range strings.FieldsSeq(c.values) {
 				e := map[string]*table.Entry{"bin": {Card: &table.Card{Bin: value}}, "email": {EmailHash: value},
 					"ip": {Client: &table.Client{Ip: value}}, "email_domain": {EmailDomain: value}}[kind]
@@ -41,6 +43,9 @@ func TestCodesAgreeWithTheLists(t *testing.T) {
 				got, want := index.coveredBy(queue{entity: now}) != nil, stored.Covering(kind+":"+value) != nil
 				if got != want && (want || entry != long) {
 					t.Errorf("%s covers %s: %t, want %t", entity, value, got, want)
+				}
+				if want && !slices.ContainsFunc(index.orders["o"].codes, listed.mayHave) {
+					t.Errorf("the listed codes of %s lack %s", entity, value)
 				}
 			}
 		}

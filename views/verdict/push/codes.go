@@ -27,6 +27,8 @@ func spanAround(code uint64, bits int) span {
 	return span{code &^ mask, code | mask}
 }
 
+func hashOfSpan(s span) uint64 { return maphash.Comparable(codeSeed, s) }
+
 // spanOf returns the codes of the values that an entry covers. It must agree with lists.Table.Covering.
 func spanOf(kind, value string) span {
 	switch kind {
@@ -79,6 +81,16 @@ func spanOfDomain(domain string) span {
 	return spanAround(code, free)
 }
 
+// codeOf returns the code of an entity. It reports false for the kinds that appendCodes leaves out, such as those that
+// rules define, but not for an order.
+func codeOf(entity string) (code uint64, ok bool) {
+	switch kind, value, _ := strings.Cut(entity, ":"); kind {
+	case "order", "customer", "email", "device", "ip", "address", "card":
+		return spanOf(kind, value).first, true
+	}
+	return 0, false
+}
+
 // appendCode appends the code of a value, unless the value is empty or the list has the code.
 func appendCode(codes []uint64, kind, value string) []uint64 {
 	if value == "" {
@@ -92,12 +104,16 @@ func appendCode(codes []uint64, kind, value string) []uint64 {
 
 // appendCodes appends the codes of all values in a row that a list can have.
 func appendCodes(codes []uint64, row *table.Order) []uint64 {
+	lastIP := ""
 	add := func(kind, id string) { codes = appendCode(codes, kind, rule.EntityID(id)) }
 	addBuyer := func(customer, email, domain string, c *table.Client) {
 		add("customer", customer)
 		add("email", email)
 		add("device", c.GetDeviceId())
-		add("ip", event.IPEntity(c.GetIp()))
+		if ip := c.GetIp(); ip != lastIP && ip != "" { // parsing it costs more than all the rest
+			lastIP = ip
+			add("ip", event.IPEntity(ip))
+		}
 		codes = appendCode(codes, "email_domain", domain)
 	}
 	addBuyer(row.CustomerId, row.EmailHash, row.EmailDomain, row.Client)

@@ -184,7 +184,7 @@ func (t *recording) expandDecided(entity string, newsAt time.Time) error {
 		(entity == rule.ShopEntity || isLinked(entity) && !t.finder.ask(entity, newsAt)) {
 		t.requestScan()
 	}
-	return t.expandBy(t.cfg.Judge.Affected)(entity, newsAt)
+	return t.expandBy(t.verdicts.Affected)(entity, newsAt)
 }
 
 // judgeUnlessCrowd judges an order, or else lets it wait with its crowd.

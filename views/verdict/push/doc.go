@@ -20,9 +20,11 @@
 //	collect.go      turns changed alerts, entries and answers into work
 //	screen.go       picks the orders that are worth a verdict, among changed ones or in a scan
 //	rounds.go       works through the queues
+//	idle.go         waits for news while there is no work
 //	statuses.go     turns a verdict into the change that a row lacks
 //	schedule.go     passes its verdicts to the reconcilers
 //	alerted.go      the entities that have alerts
+//	listed.go       the values that list entries cover
 //	crowd.go        the orders of large alerts, which cost the same at any number, and wait for all others
 //	finder.go       the orders of a listed entity, from the index of links
 //	candidates.go   the same from memory, for what that index lacks; codes.go: values as numbers

@@ -8,7 +8,9 @@ import (
 	"sync"
 	"time"
 
+	"weir/internal/support/tasks"
 	"weir/topology/event"
+	"weir/topology/retry"
 	"weir/views/links"
 )
 
@@ -35,7 +37,9 @@ func isLinked(entity string) bool {
 // finder looks up all orders of entities. It works beside a recording's rounds, because the index may keep it waiting.
 type finder struct {
 	// open returns the lookup, once its index has all orders that the table has now.
-	open func(ctx context.Context) (func(entity string) ([]string, error), error)
+	open  func(ctx context.Context) (func(entity string) ([]string, error), error)
+	wake  chan struct{}   // signalled by ask
+	found chan<- struct{} // signalled when there is something to take
 
 	mu      sync.Mutex
 	asked   queue
@@ -51,6 +55,21 @@ type finding struct {
 	err    error
 }
 
+func newFinder(open func(context.Context) (func(string) ([]string, error), error), found chan<- struct{}) *finder {
+	return &finder{open: open, wake: make(chan struct{}, 1), found: found, asked: queue{}}
+}
+
+// run looks up entities until ctx ends. It pauses after each search, so that those asked for meanwhile share the next.
+func (f *finder) run(ctx context.Context) {
+	for retry.Pause(ctx, tickEvery) {
+		select {
+		case <-f.wake:
+			f.find(ctx)
+		case <-ctx.Done():
+		}
+	}
+}
+
 // ask queues an entity, and reports whether there was room.
 func (f *finder) ask(entity string, newsAt time.Time) bool {
 	f.mu.Lock()
@@ -59,6 +78,7 @@ func (f *finder) ask(entity string, newsAt time.Time) bool {
 		return false
 	}
 	f.asked[entity] = cmp.Or(f.asked[entity], newsAt)
+	tasks.Wake(f.wake)
 	return true
 }
 
@@ -93,6 +113,7 @@ func (f *finder) find(ctx context.Context) {
 		}
 		f.results = append(f.results, finding{entity, ids, newsAt, failure})
 		f.mu.Unlock()
+		tasks.Wake(f.found)
 	}
 }
 

@@ -65,6 +65,8 @@ type reconciler struct {
 	jobs    map[string]*job
 
 	judgedFor time.Duration // in the last tick
+	isIdle    bool          // the last tick has left nothing to do until there is news, or the next sweep
+	news      chan struct{} // signalled by the recorder
 
 	pausedUntil time.Time
 	pauses      retry.Growing
@@ -74,7 +76,7 @@ type reconciler struct {
 func newReconciler(cfg *Config, t *scoped, l *ledger, stats *stats) *reconciler {
 	return &reconciler{cfg: cfg, target: t, ledger: l, stats: stats, log: cfg.Logger.With("target", t.label()),
 		now: time.Now, dirty: map[string]hint{}, failed: map[string]hint{}, jobs: map[string]*job{},
-		pauses: retry.Growing{First: firstRetry, Longest: maxTargetPause}}
+		pauses: retry.Growing{First: firstRetry, Longest: maxTargetPause}, news: make(chan struct{}, 1)}
 }
 
 // run reconciles until ctx ends or the ledger can't be written.
@@ -84,7 +86,14 @@ func (r *reconciler) run(ctx context.Context) error {
 	defer r.stats.clear(r.target.label())
 	// During an attack, hundreds of orders a second need a hold. Resting leaves the CPU to the checkout.
 	for retry.Pause(ctx, max(tickEvery, r.cfg.Budget.Spend(r.judgedFor))) {
-		r.judgedFor = 0
+		if r.isIdle {
+			awaitNews(ctx, r.news, r.sweepAt().Sub(r.now()))
+		}
+		if ctx.Err() != nil {
+			break
+		}
+
+		r.judgedFor, r.isIdle = 0, false
 		if err := r.tick(ctx, next); err != nil {
 			return err
 		}
@@ -95,7 +104,7 @@ func (r *reconciler) run(ctx context.Context) error {
 // open starts the schedule, which works until stop is called.
 func (r *reconciler) open() (_ schedule, stop func()) {
 	if r.cfg.Recorder != nil {
-		return r.cfg.Recorder.follow()
+		return r.cfg.Recorder.follow(r.news)
 	}
 	take, stop := r.cfg.Source.Watch()
 	return poll(r.cfg.Source, take, r.holdFrom), stop
@@ -124,7 +133,13 @@ func (r *reconciler) tick(ctx context.Context, next schedule) error {
 			return err
 		}
 	}
+	r.isIdle = r.cfg.Recorder != nil && len(r.jobs)+len(r.sweep) == 0 // a Source has to be polled
 	return nil
+}
+
+// sweepAt returns when the next sweep is due.
+func (r *reconciler) sweepAt() time.Time {
+	return r.sweptAt.Add(max(sweepEvery, time.Duration(len(r.ledger.states))*sweepPerOrder))
 }
 
 // warn logs a failure to read the tables, at most once a minute. The next sweep tries again.
@@ -146,7 +161,7 @@ func (r *reconciler) holdFrom() time.Time {
 // collect finds the orders to judge in this tick.
 func (r *reconciler) collect(ctx context.Context, next schedule) {
 	now := r.now()
-	if len(r.sweep) == 0 && now.Sub(r.sweptAt) >= max(sweepEvery, time.Duration(len(r.ledger.states))*sweepPerOrder) {
+	if len(r.sweep) == 0 && !now.Before(r.sweepAt()) {
 		r.sweep, r.sweptAt = slices.AppendSeq(slices.Collect(maps.Keys(r.ledger.states)), maps.Keys(r.jobs)), now
 		maps.Copy(r.dirty, r.failed)
 		clear(r.failed)

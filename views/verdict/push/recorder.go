@@ -13,12 +13,10 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"weir/internal/figures/derived"
 	"weir/internal/fraud/marks"
 	"weir/internal/support/tasks"
 	"weir/topology/client"
 	"weir/topology/lists"
-	"weir/topology/retry"
 	"weir/topology/table"
 	"weir/views"
 	"weir/views/verdict"
@@ -58,11 +56,13 @@ type Recorder struct {
 	producer             *kgo.Client
 	dueAt                atomic.Pointer[time.Time] // when it will count as behind; nil unless it leads
 	delays               prometheus.Histogram
+	wake                 chan struct{} // signalled when there may be work
+	listedCodes          listedCodes   // last, because the collector needn't scan it
 }
 
 // NewRecorder returns a Recorder. Call it before the views run.
 func NewRecorder(cfg RecorderConfig) *Recorder {
-	r := &Recorder{cfg: cfg, delays: newDelays()}
+	r := &Recorder{cfg: cfg, delays: newDelays(), wake: make(chan struct{}, 1)}
 	cfg.Views.Alerts.Observe(r.noteAlerts)
 	if cfg.Judge.Lists != nil {
 		r.watchLists(cfg.Judge.Lists)
@@ -74,6 +74,8 @@ func NewRecorder(cfg RecorderConfig) *Recorder {
 // because it can affect earlier orders, and the remaining entries don't show that it was there.
 func (r *Recorder) watchLists(stored *lists.Table) {
 	stored.Subscribe(func(entity string) {
+		defer tasks.Wake(r.wake)
+		r.listedCodes.add(entity)
 		if slices.ContainsFunc(stored.Of(entity), marks.Allows) {
 			r.allowed.Store(strings.Clone(entity), nil)
 		} else if _, had := r.allowed.LoadAndDelete(entity); had {
@@ -82,6 +84,10 @@ func (r *Recorder) watchLists(stored *lists.Table) {
 		r.listed.Note(entity)
 	})
 	for e := range stored.All() {
+		r.listedCodes.add(e.Entity)
+		for _, alias := range e.AllAliases() {
+			r.listedCodes.add(alias)
+		}
 		if marks.Allows(e) {
 			r.allowed.Store(e.Entity, nil)
 		}
@@ -89,9 +95,13 @@ func (r *Recorder) watchLists(stored *lists.Table) {
 }
 
 // NoteAnswer takes note of an answer at checkout. It doesn't block.
-func (r *Recorder) NoteAnswer(orderID string) { r.answered.Note(orderID) }
+func (r *Recorder) NoteAnswer(orderID string) {
+	r.answered.Note(orderID)
+	tasks.Wake(r.wake)
+}
 
 func (r *Recorder) noteAlerts(entity string, c *table.Case) {
+	defer tasks.Wake(r.wake)
 	switch hasAny, hasChanged := r.alerted.put(entity, c); {
 	case hasChanged:
 		r.decided.Note(entity)
@@ -141,7 +151,7 @@ func (r *Recorder) hasWork() bool {
 
 // Run records until ctx ends.
 func (r *Recorder) Run(ctx context.Context) error {
-	for retry.Pause(ctx, tickEvery) {
+	for r.standBy(ctx) {
 		for _, f := range []*views.Feed{&r.answered, &r.matched, &r.listed, &r.decided, &r.hit, &r.grown} {
 			f.Take() // a term starts with a scan
 		}
@@ -164,7 +174,9 @@ func (r *Recorder) serve(ctx context.Context) error {
 		r.mustScan.Store(true)
 	}
 	t := newRecording(r, viewTables{r.cfg.Views.Orders, changed, r})
-	t.isElected = r.cfg.Leads()
+	t.isElected, t.changes = r.cfg.Leads(), changed.Wake()
+	t.verdicts = new(*r.cfg.Judge)
+	t.verdicts.Rows = reportedRows{r.cfg.Judge.Rows, r.cfg.Views.Alerts}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	return tasks.Together(ctx, func(ctx context.Context) error {
@@ -172,11 +184,23 @@ func (r *Recorder) serve(ctx context.Context) error {
 		t.run(ctx)
 		return nil
 	}, func(ctx context.Context) error {
-		for retry.Pause(ctx, tickEvery) {
-			t.finder.find(ctx)
-		}
+		t.finder.run(ctx)
 		return nil
 	})
+}
+
+// reportedRows doesn't look up the alerts of an entity for which the table hasn't reported any. Most of a verdict's
+// entities have none, and the recorder hears of each new row anyway.
+type reportedRows struct {
+	verdict.Rows
+	alerts *views.Alerts
+}
+
+func (r reportedRows) Case(entity string) (*table.Case, error) {
+	if !r.alerts.MayHave(entity) {
+		return nil, nil
+	}
+	return r.Rows.Case(entity)
 }
 
 // viewTables implements recordedTables.
@@ -184,11 +208,6 @@ type viewTables struct {
 	*views.Orders
 	*views.ChangedOrders
 	*Recorder
-}
-
-func (t viewTables) Page(ctx context.Context, from derived.Key, fn func(derived.Key, *table.Order) error,
-) (derived.Key, error) {
-	return t.cfg.Views.Derived.Orders.Page(ctx, from, fn)
 }
 
 func (t viewTables) hasBacklog() bool      { return t.cfg.Views.Derived.Budget.Backlog() }

@@ -13,6 +13,7 @@ import (
 	"weir/internal/fraud/unjudged"
 	"weir/topology/rule"
 	"weir/topology/table"
+	"weir/views/verdict"
 )
 
 const (
@@ -62,8 +63,8 @@ type unrecorded struct {
 type recordedTables interface {
 	Get(id string) (*table.Order, int32, error)
 	TakesStatuses(partition int32) (bool, error)
+	// Page, HasAny and Take are those of views.ChangedOrders.
 	Page(ctx context.Context, from derived.Key, fn func(derived.Key, *table.Order) error) (derived.Key, error)
-	// HasAny and Take are those of views.ChangedOrders.
 	HasAny() bool
 	Take(deadline time.Time, fn func(id string, row *table.Order)) (unread []string, all bool)
 
@@ -83,6 +84,10 @@ type recording struct {
 	isElected bool // otherwise it stores nothing, and only works for the holds
 	crowd     *crowd
 	finder    *finder
+	changes   <-chan struct{} // signalled when orders change
+
+	verdicts  *verdict.Judge // for verdicts, and for the orders that they affect
+	screening verdict.Judge  // see readAnswers
 
 	candidates candidates
 	unanswered queue // candidates whose answers were incomplete
@@ -121,8 +126,8 @@ func newRecording(r *Recorder, tables recordedTables) *recording {
 		entities: queue{}, entries: queue{}, unread: queue{}, answers: queue{}, hits: queue{}, routine: queue{},
 		watched: map[string]time.Time{}, judged: new(idFilter), pending: map[string]unrecorded{},
 		fresh: map[string]bool{}, collectedAt: now, testedAt: now, causes: queue{}, isElected: true, crowd: newCrowd(),
-		finder: &finder{open: tables.openLinks, asked: queue{}}, unanswered: queue{}, unlinked: queue{}, tidiedAt: now,
-		candidates: candidates{orders: map[string]*candidate{}}}
+		finder: newFinder(tables.openLinks, r.wake), unanswered: queue{}, unlinked: queue{}, tidiedAt: now,
+		candidates: candidates{orders: map[string]*candidate{}}, verdicts: r.cfg.Judge}
 	t.startCrowd(r.alerted.largeOnes())
 	return t
 }

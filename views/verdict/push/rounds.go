@@ -8,7 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"weir/topology/retry"
 	"weir/views/query"
 )
 
@@ -17,12 +16,13 @@ func (t *recording) run(ctx context.Context) {
 	budget := t.cfg.Views.Derived.Budget
 	goesOn := func() bool { return t.cfg.Leads() == t.isElected && (t.isElected || t.isFollowed()) }
 	var routineAt time.Time
-	for pause := time.Duration(0); retry.Pause(ctx, pause) && goesOn(); pause = tickEvery {
+	for isDue := ctx.Err() == nil; isDue && goesOn(); isDue = t.rest(ctx) {
 		began := time.Now()
 		t.noteDelay(began)
 		if !t.collect(began) || !t.hasWork() {
 			continue
 		}
+		t.wakeFollowers() // held orders may have changed
 		t.warn(t.handleNews())
 		budget.Spend(time.Since(began)) // other tasks rest for it
 		t.flush(ctx)
@@ -48,7 +48,7 @@ func (t *recording) handleNews() error {
 	t.expandUnlinked()
 	share := shareOf(time.Now().Add(newsFor))
 	return errors.Join(drain(t.entities, share(4), t.expandDecided), drain(t.crowd.grown, share(6), t.expandGrown),
-		drain(t.entries, share(6), t.expandBy(t.cfg.Judge.AffectedByEntries)),
+		drain(t.entries, share(6), t.expandBy(t.verdicts.AffectedByEntries)),
 		drain(t.answers, share(4), t.testAnswers), drain(t.unread, share(3), t.read),
 		drain(t.urgent, share(2), t.judgeUnlessCrowd), drain(t.suspect, share(2), t.judgeUnlessCrowd),
 		drain(t.crowd.waiting, share(1), t.judge))
@@ -114,7 +114,7 @@ func (t *recording) expandUnlinked() {
 }
 
 func (t *recording) expandHits(entity string, newsAt time.Time) error {
-	affected, err := t.cfg.Judge.Affected(entity)
+	affected, err := t.verdicts.Affected(entity)
 	t.add(t.routine, newsAt, affected...)
 	return err
 }
@@ -131,7 +131,7 @@ func (t *recording) expandCauses(deadline time.Time) error {
 				break
 			}
 		}
-		earlier, err := t.cfg.Judge.Earlier(ids, func(payer string) bool {
+		earlier, err := t.verdicts.Earlier(ids, func(payer string) bool {
 			_, skips := t.alerted.has(payer)
 			t.crowd.hasDoubts = t.crowd.hasDoubts || skips
 			return skips

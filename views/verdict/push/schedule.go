@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"weir/internal/support/tasks"
 	"weir/topology/assessment"
 	"weir/topology/table"
 )
@@ -24,16 +25,19 @@ type schedule func(ctx context.Context, now time.Time) (hints map[string]hint, c
 type follower struct {
 	mu    sync.Mutex
 	hints map[string]hint
-	full  bool // some were left out
+	full  bool            // some were left out
+	wake  chan<- struct{} // signalled when there are hints, or orders have changed
 }
 
 // follow returns the schedule that passes this recorder's verdicts on, until stop is called. The recorder then works on
-// this server even if another one is elected, and starts with a scan.
-func (r *Recorder) follow() (_ schedule, stop func()) {
-	f := &follower{hints: map[string]hint{}}
+// this server even if another one is elected, and starts with a scan. It signals the channel when the schedule may have
+// something new.
+func (r *Recorder) follow(wake chan<- struct{}) (_ schedule, stop func()) {
+	f := &follower{hints: map[string]hint{}, wake: wake}
 	orders, stopOrders := r.cfg.Views.Orders.Feed()
 	r.followers.Store(f, nil)
 	r.mustScan.Store(true)
+	tasks.Wake(r.wake)
 	return func(context.Context, time.Time) (map[string]hint, []string, error) {
 			changed, _ := orders.Take() // after too many changes, the sweep finds the held orders among them
 			return r.takeHints(f), changed, nil
@@ -48,6 +52,7 @@ func (r *Recorder) takeHints(f *follower) (hints map[string]hint) {
 	defer f.mu.Unlock()
 	if f.full {
 		r.mustScan.Store(true)
+		tasks.Wake(r.wake)
 	}
 	hints, f.hints, f.full = f.hints, map[string]hint{}, false
 	return hints
@@ -69,6 +74,13 @@ func (r *Recorder) pass(id string, h hint) {
 			f.hints[id] = h
 		}
 		f.mu.Unlock()
+		tasks.Wake(f.wake)
+	}
+}
+
+func (r *Recorder) wakeFollowers() {
+	for f := range r.followers.Range {
+		tasks.Wake(f.(*follower).wake)
 	}
 }
 

@@ -2,10 +2,12 @@ package push
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"weir/internal/figures/derived"
 	"weir/topology/assessment"
+	"weir/topology/rule"
 	"weir/topology/table"
 	"weir/views/verdict"
 )
@@ -37,8 +39,13 @@ func (t *recording) test(id string, row *table.Order, newsAt, now time.Time) {
 // mayChangeStatus reports whether an order is worth a verdict. It also notes what the row says about later work.
 func (t *recording) mayChangeStatus(id string, row *table.Order, now time.Time) bool {
 	judge, hasAlerts := t.cfg.Judge, false
-	if t.candidates.put(id, row, judge.ListsCountUntil(row), now) || t.isScanning {
+	codes, isNew := t.candidates.put(id, row, judge.ListsCountUntil(row), now)
+	if isNew || t.isScanning {
 		judge = t.readAnswers(id)
+	}
+
+	if codes != nil && !t.mayBeNamed(id, row, codes) {
+		return judge.MayChangeStatus(id, row, nil, now) || t.alerted.overlapsSurge(row)
 	}
 	return judge.MayChangeStatus(id, row, func(entity string) bool {
 		hasAny, isLarge := t.alerted.has(entity)
@@ -49,20 +56,46 @@ func (t *recording) mayChangeStatus(id string, row *table.Order, now time.Time) 
 	}, now) || hasAlerts || t.alerted.overlapsSurge(row)
 }
 
+// mayBeNamed reports whether an alert or a list entry may be about an order, or about one of the values in its row.
+// Nearly no order is, and their codes tell that without putting together any entity.
+func (t *recording) mayBeNamed(id string, row *table.Order, codes []uint64) bool {
+	hasUnknownLists := t.cfg.Judge.Listed != nil && t.cfg.Judge.Lists == nil
+	if hasUnknownLists || len(row.Raised) > 0 {
+		return true
+	}
+
+	const usual = 16
+	all := append(make([]uint64, 0, usual), codes...)
+	all = appendCode(appendCode(all, "order", id), "order", rule.EntityID(id))
+	return t.alerted.mayConcern(all) || slices.ContainsFunc(all, t.listedCodes.mayHave)
+}
+
+// isBeyondReach reports whether an order needs no verdict, although it was queued. An alert queues all earlier orders
+// of the same card or customer, but it can't hold those that have shipped or been cancelled.
+func (t *recording) isBeyondReach(id string, row *table.Order, now time.Time) bool {
+	return !isOpen(row) && len(row.Statuses) == 0 && !t.mayBeNamed(id, row, appendCodes(nil, row)) &&
+		!t.cfg.Judge.MayChangeStatus(id, row, nil, now) && !t.alerted.overlapsSurge(row)
+}
+
 // readAnswers notes the values in a candidate's answers. It returns a judge for screening that order alone, which
-// doesn't read them again.
+// doesn't read them again, and is valid until the next call.
 func (t *recording) readAnswers(id string) *verdict.Judge {
 	o := t.candidates.orders[id]
 	if o == nil || t.cfg.Judge.Answers == nil {
 		return t.cfg.Judge
 	}
 	answers, complete := t.cfg.Judge.Answers(id)
-	if t.candidates.putAnswers(o, answers); !complete && len(t.unanswered) < maxRecorded {
+	t.candidates.putAnswers(o, answers)
+	if !complete && len(t.unanswered) < maxRecorded {
 		t.unanswered[id] = time.Time{}
 	}
-	judge := *t.cfg.Judge
-	judge.Answers = func(string) ([]assessment.Record, bool) { return answers, complete }
-	return &judge
+
+	t.screening = *t.cfg.Judge
+	t.screening.Answers = nil
+	if len(answers) > 0 || !complete {
+		t.screening.Answers = func(string) ([]assessment.Record, bool) { return answers, complete }
+	}
+	return &t.screening
 }
 
 // testAnswers queues an order for reading, unless its new answer is harmless and it has never been judged.

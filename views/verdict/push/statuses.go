@@ -24,17 +24,17 @@ func (t *recording) judge(id string, newsAt time.Time) error {
 	if len(row.GetEntries()) == 0 || err != nil {
 		return err
 	}
-	v, c, err := t.cfg.Judge.StatusOnly(id, row, now)
+	if p.what == "" && t.isBeyondReach(id, row, now) {
+		t.dequeue(id, newsAt)
+		delete(t.crowd.doubtful, id)
+		return nil
+	}
+
+	v, c, err := t.verdicts.StatusOnly(id, row, now)
 	if err != nil {
 		return err
 	}
-	for _, q := range []queue{t.urgent, t.suspect, t.crowd.waiting, t.routine} { // this verdict serves them all
-		newsAt = cmp.Or(newsAt, q[id])
-		delete(q, id)
-	}
-	if len(t.entities)+len(t.entries) > 0 && len(t.fresh) < maxRecorded {
-		t.fresh[id] = true
-	}
+	newsAt = t.dequeue(id, newsAt)
 	lastMs := risk.ChangeAt(row, risk.Ever).GetAtMs()
 	if !p.newsAt.IsZero() && lastMs != p.afterMs {
 		if t.isElected {
@@ -62,6 +62,18 @@ func (t *recording) judge(id string, newsAt time.Time) error {
 	}
 	t.pending[id] = p
 	return err
+}
+
+// dequeue takes an order out of all queues, because one verdict serves them all. It returns the time of its news.
+func (t *recording) dequeue(id string, newsAt time.Time) time.Time {
+	for _, q := range []queue{t.urgent, t.suspect, t.crowd.waiting, t.routine} {
+		newsAt = cmp.Or(newsAt, q[id])
+		delete(q, id)
+	}
+	if len(t.entities)+len(t.entries) > 0 && len(t.fresh) < maxRecorded {
+		t.fresh[id] = true
+	}
+	return newsAt
 }
 
 // noteVerdict passes a verdict to the holds, and remembers its order if it may change without news.
