@@ -21,7 +21,11 @@ type Detector struct {
 	model    *model // nil before the first check, and after a failed one
 	checked  minute
 	verified minute
+	version  int64 // of the rows when they were verified
 }
+
+// versioned is implemented by a snapshot that can show that its rows are the same as those of an earlier one.
+type versioned interface{ RowsVersion() int64 }
 
 // NewDetector returns a Detector for the metrics in the catalogue.
 func NewDetector(catalogue *query.Catalogue, settings Settings) *Detector {
@@ -53,13 +57,21 @@ func (d *Detector) check(src query.Metrics, at minute, known []Incident) (Report
 		return Report{}, err
 	}
 	c := runCheck(d.model, at, known)
-	if c.opened || d.model.learningDays() > 0 || at-d.verified >= verifyEvery {
+	mayHaveLearned := d.model.learningDays() > 0 && d.mayHaveChanged(src) // history can arrive at any time
+	if c.opened || mayHaveLearned || at-d.verified >= verifyEvery {
 		if err := d.verify(src, at); err != nil {
 			return Report{}, err
 		}
 		c = runCheck(d.model, at, known)
 	}
 	return c.report(), nil
+}
+
+// mayHaveChanged reports whether the rows may differ from those that were verified, or a metric's backfill may have
+// finished.
+func (d *Detector) mayHaveChanged(src query.Metrics) bool {
+	rows, ok := src.(versioned)
+	return !ok || rows.RowsVersion() != d.version || len(d.model.families) < len(watches)
 }
 
 // refresh reads the newest minutes, or learns again if the model is out of date.
@@ -82,6 +94,10 @@ func (d *Detector) refresh(src query.Metrics, at minute, excluded []span) error 
 // verify picks up the changes to older rows.
 func (d *Detector) verify(src query.Metrics, at minute) error {
 	d.verified = at
+	if rows, ok := src.(versioned); ok {
+		d.version = rows.RowsVersion()
+	}
+
 	if d.model.definitions != src.Progress().Definitions && len(d.model.families) < len(watches) {
 		return d.learn(src, at, d.model.excluded) // a metric's backfill may have finished
 	}

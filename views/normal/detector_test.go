@@ -246,6 +246,47 @@ func TestHistoryThatArrivesLaterIsLearned(t *testing.T) {
 	}
 }
 
+// versionedStore is a store whose scans are counted, and which reports a version of its rows.
+type versionedStore struct {
+	*store
+	version int64
+	scans   int
+}
+
+func (s *versionedStore) RowsVersion() int64 { return s.version }
+
+func (s *versionedStore) Scan(start, limit string, fn func(string, []byte) error) error {
+	s.scans++
+	return s.store.Scan(start, limit, fn)
+}
+
+func TestALearningShopsHistoryIsOnlyReadAgainAfterAChange(t *testing.T) {
+	s := newEstablishedShop(t, 9)
+	rows := &versionedStore{store: newStore(t), version: 1}
+	detector := normal.NewDetector(s.catalogue(), normal.Settings{})
+	check := func() (report normal.Report, scans int) {
+		rows.scans = 0
+		report, err := detector.Check(rows, s.now, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return report, rows.scans
+	}
+	check()
+
+	_, unchanged := check()
+	rows.version++
+	if _, changed := check(); unchanged > changed/2 {
+		t.Errorf("%d scans without a change, and %d after one", unchanged, changed)
+	}
+
+	rows.store = s.store
+	rows.version++
+	if report, _ := check(); report.LearningDays != 0 {
+		t.Errorf("after history arrived: %+v", report)
+	}
+}
+
 func TestClockChangeIsNoIncident(t *testing.T) {
 	s := newShop(t, 10, 5000)
 	s.ordersOnly, s.now = true, time.Date(2026, time.October, 10, 0, 0, 0, 0, time.UTC)
