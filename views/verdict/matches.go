@@ -14,15 +14,15 @@ import (
 	"weir/views/decide"
 )
 
-// matches returns the reasons from the alerts on an order and on its entities.
-func (r *reader) matches(o *order) (reasons []reason) {
+// appendMatches appends the reasons from the alerts on an order and on its entities.
+func (r *reader) appendMatches(reasons []reason, o *order) []reason {
 	for _, entity := range o.entities {
 		for _, a := range r.alertsOn(entity) {
-			found := r.hits(o, a)
-			if len(found) == 0 {
-				found = r.during(o, a)
+			before := len(reasons)
+			reasons = r.appendHits(reasons, o, a)
+			if len(reasons) == before {
+				reasons = append(reasons, r.during(o, a)...)
 			}
-			reasons = append(reasons, found...)
 		}
 		if e := r.droppedFrom(o, entity); e != nil {
 			reasons = append(reasons, reason{assessment.Reason{Source: assessment.FromEntity, Entity: entity,
@@ -39,10 +39,10 @@ func (r *reader) droppedFrom(o *order, entity string) *table.Entry {
 	return o.find(entity, func(e *table.Entry) bool { return alerts.MayHaveDropped(c, e.AtMs) })
 }
 
-// hits returns the reasons for an alert's hits on an order. A large alert keeps only its newest hits. If the order's
-// may have been among the others, it counts as the alert's best one. The order may be a bystander's, so that only
-// blocks if the entity's row or the order's status remembers such a hit.
-func (r *reader) hits(o *order, a *table.Alert) (reasons []reason) {
+// appendHits appends the reasons for an alert's hits on an order. A large alert keeps only its newest hits. If the
+// order's may have been among the others, it counts as the alert's best one. The order may be a bystander's, so that
+// only blocks if the entity's row or the order's status remembers such a hit.
+func (r *reader) appendHits(reasons []reason, o *order, a *table.Alert) []reason {
 	for _, h := range o.possibleHits(a) {
 		if !o.has(h) {
 			continue

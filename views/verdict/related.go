@@ -63,7 +63,7 @@ func (r *reader) cause(o *order, payer string, now time.Time) (assessment.Reason
 	}
 	for _, entity := range entities {
 		for _, a := range r.caseOf(entity).GetAlerts() {
-			reasons = append(reasons, r.hits(o, a)...)
+			reasons = r.appendHits(reasons, o, a)
 		}
 	}
 	if len(reasons) == 0 {

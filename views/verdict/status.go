@@ -35,6 +35,7 @@ type standing struct {
 	// clearedMs is when something was last decided or reported in the order's favour.
 	clearedMs int64
 	isPartial bool // reasons may be missing
+	buffer    *reasonBuffer
 }
 
 // dated is a reason with the wall-clock times since when it is known, and when it expires (0 if it doesn't).
@@ -44,8 +45,8 @@ type dated struct {
 }
 
 // standingOf gathers what the status of an order with the given reasons depends on.
-func (r *reader) standingOf(o *order, reasons []reason, now time.Time) *standing {
-	s := &standing{order: o, judge: r.Judge, nowMs: now.UnixMilli(), reasons: make([]dated, 0, len(reasons))}
+func (r *reader) standingOf(o *order, reasons []reason, now time.Time, buffer *reasonBuffer) *standing {
+	s := &standing{order: o, judge: r.Judge, nowMs: now.UnixMilli(), reasons: buffer.dated[:0], buffer: buffer}
 	for _, x := range reasons {
 		s.reasons = append(s.reasons, dated{x, r.knownMs(o, x), int64(r.entryOf(x.Reason).Until)})
 	}
@@ -193,11 +194,11 @@ func (s *standing) mayEase(base *table.StatusChange) bool {
 // changeFor returns the status that some of the reasons and the answer at checkout amount to. Only the answer's has a
 // time.
 func (s *standing) changeFor(some []dated) *table.StatusChange {
-	reasons := make([]reason, len(some))
-	for i, x := range some {
-		reasons[i] = x.reason
+	reasons := s.buffer.some[:0]
+	for _, x := range some {
+		reasons = append(reasons, x.reason)
 	}
-	action, _, weighed := s.judge.weigh(s.order, reasons)
+	action, _, weighed := s.judge.weighInto(s.buffer.weighed[:0], s.order, reasons)
 	var answered assessment.Action
 	isUnpaid := s.passedMs() == 0
 	if a := s.answer; isUnpaid && a != nil && isFounded(a) && a.At.UnixMilli() > int64(outcome.ReleasedAt(s.row)) {

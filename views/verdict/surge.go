@@ -16,7 +16,7 @@ import (
 // order that merely came at the same time. So where a large alert has trimmed its hits, the detector is asked again.
 func (r *reader) surges(o *order) (reasons []reason) {
 	for _, a := range r.alertsOn(rule.ShopEntity) {
-		found := r.hits(o, a)
+		found := r.appendHits(nil, o, a)
 		if len(found) == 0 {
 			found = r.trimmedSurge(o, a)
 		}

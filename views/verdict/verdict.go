@@ -3,6 +3,7 @@ package verdict
 import (
 	"cmp"
 	"slices"
+	"sync"
 	"time"
 
 	"weir/processors/orders"
@@ -114,17 +115,21 @@ func (j *Judge) StatusOnly(orderID string, row *table.Order, now time.Time) (*Ve
 }
 
 func (r *reader) judge(o *order, now time.Time) (*Verdict, *table.StatusChange, error) {
-	reasons := slices.Concat(r.matches(o), r.kept(o, now), r.listed(o, now), r.approvals(o))
+	buffer := reasonBuffers.Get().(*reasonBuffer)
+	defer buffer.release()
+
+	reasons := append(r.appendMatches(buffer.found[:0], o), r.kept(o, now)...)
+	reasons = append(append(reasons, r.listed(o, now)...), r.approvals(o)...)
 	if !r.isForStatus || !o.staysHeld(reasons) {
 		reasons = append(reasons, r.later(o, now)...)
 	}
 	reasons = r.withoutHeldOut(o, append(reasons, r.answered(o, reasons)...))
 	reasons = r.released(o, append(reasons, o.reports(reasons)...))
-	status, change := r.standingOf(o, reasons, now).status()
+	status, change := r.standingOf(o, reasons, now, buffer).status()
 	if r.err != nil {
 		return nil, nil, r.err
 	}
-	action, score, weighed := r.weigh(o, append(o.erased(), reasons...))
+	action, score, weighed := r.weigh(o, slices.Insert(reasons, 0, o.erased()...))
 	v := r.verdict(o.id, action, now)
 	v.Score, v.Reasons, v.Paid, v.Shipped, v.RiskStatus = score, weighed, o.isPaid(), o.hasShipped(), status
 	if o.isWaiting() || r.lacksAnswers || r.mayLackAlerts(o, weighed) {
@@ -170,6 +175,23 @@ type reason struct {
 	atMs int64
 }
 
+// reasonBuffer has room for the lists that a verdict needs only while it is worked out. An order of a ring has about
+// ten reasons, and they are copied for each status that is considered. Longer lists are allocated.
+type reasonBuffer struct {
+	found, some [usualReasons]reason
+	dated       [usualReasons]dated
+	weighed     [usualReasons]assessment.Reason
+}
+
+const usualReasons = 16
+
+var reasonBuffers = sync.Pool{New: func() any { return new(reasonBuffer) }}
+
+func (b *reasonBuffer) release() {
+	*b = reasonBuffer{}
+	reasonBuffers.Put(b)
+}
+
 func timeless(all []assessment.Reason) (reasons []reason) {
 	for _, r := range all {
 		reasons = append(reasons, reason{Reason: r})
@@ -183,12 +205,18 @@ func timeless(all []assessment.Reason) (reasons []reason) {
 // had called for a challenge are settled. All others keep their weight: otherwise, enough reasons for a review would
 // add up to an approval.
 func (j *Judge) weigh(o *order, all []reason) (assessment.Action, int64, []assessment.Reason) {
+	return j.weighInto(make([]assessment.Reason, 0, len(all)), o, all)
+}
+
+// weighInto is like weigh, but puts the reasons into an empty list.
+func (j *Judge) weighInto(open []assessment.Reason, o *order, all []reason,
+) (assessment.Action, int64, []assessment.Reason) {
 	passedAt, passed := o.authenticated()
 	isConfirmed := slices.ContainsFunc(all, func(r reason) bool {
 		return isDecision(r.Reason) && r.Action == assessment.Block
 	})
 	isReported := slices.ContainsFunc(all, func(r reason) bool { return isFraudReport(r.Reason) })
-	open, settled, isAnyHeld := make([]assessment.Reason, 0, len(all)), []assessment.Reason(nil), false
+	settled, isAnyHeld := []assessment.Reason(nil), false
 	for _, r := range all {
 		var alone assessment.Action // it only matters after 3-D Secure
 		if passed {
