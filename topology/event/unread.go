@@ -5,17 +5,14 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/go-json-experiment/json/jsontext"
-
 	"weir/topology/event/envelope"
+	"weir/topology/event/jsonscan"
 	"weir/topology/internal/payload"
 )
 
 // Unread returns the sorted paths in a record, such as customer.email, that the parser doesn't use for events of type
 // t. The zero Type means all types. If an object is entirely unused, only its own path is listed. Null and empty values
 // are skipped, as are the remaining elements of an array that the mapping reads by index.
-//
-// Unread is meant for reports on sample records. Unlike parsing, it allocates for every field.
 func (p *Parser) Unread(record []byte, t Type) []string {
 	if p.split == nil || !bytes.HasPrefix(record, []byte(partBegins)) {
 		return p.unread(record, t)
@@ -32,152 +29,183 @@ func (p *Parser) Unread(record []byte, t Type) []string {
 }
 
 func (p *Parser) unread(record []byte, t Type) []string {
-	sources := []source{p.typeSource}
-	for of, plan := range p.plans {
-		if t == 0 || t.stream() == stream(of) {
-			sources = append(sources, plan...)
-		}
-	}
-	for _, s := range p.attributes {
-		sources = append(sources, s.source)
-	}
 	if p.unwraps && envelope.Begins(record) {
 		if inside, ok := envelope.Unwrap(nil, record); ok {
 			record = inside
 		}
 	}
 	record = payload.DecodeData(payload.Unquote(record))
-	u := unread{
-		in:    jsontext.NewDecoder(bytes.NewReader(record), jsontext.AllowDuplicateNames(true)),
-		lines: t == 0 || t.stream() == orders || t.CoversItems(),
+	start := jsonscan.Space(record, 0)
+	if start == len(record) || record[start] != '{' {
+		return nil
 	}
-	if u.in.PeekKind() == '{' {
-		read := slotsOf(sources, p.slots)
-		for _, c := range p.copied {
-			read[c.record] = read[c.record] || u.lines
-		}
-		u.object(p.root, "", read, slotsOf(p.lines, p.lineSlots))
+
+	var read, ofLines slotSet
+	u := unread{data: record, lines: t == 0 || t.stream() == orders || t.CoversItems()}
+	p.eachSource(t, read.mark)
+	for _, c := range p.copied {
+		read[c.record] = read[c.record] || u.lines
 	}
+	for i := range p.lines {
+		ofLines.mark(&p.lines[i])
+	}
+
+	u.object(start, p.root, nil, &read, &ofLines)
 	if p.isLine != nil {
-		line := unread{in: jsontext.NewDecoder(bytes.NewReader(record), jsontext.AllowDuplicateNames(true))}
-		line.object(p.isLine, "", slotsOf(p.lines, p.lineSlots), nil)
+		line := unread{data: record}
+		line.object(start, p.isLine, nil, &ofLines, nil)
 		u.found = slices.DeleteFunc(u.found, func(path string) bool { return !slices.Contains(line.found, path) })
 	}
-	u.found = slices.DeleteFunc(u.found, func(path string) bool { return isInFormula(sources, path) })
+	u.found = slices.DeleteFunc(u.found, func(path string) bool { return p.isInFormula(t, path) })
 	slices.Sort(u.found)
 	return slices.DeleteFunc(slices.Compact(u.found), func(path string) bool {
 		return strings.HasPrefix(path, "$") && bytes.HasPrefix(record, []byte(partBegins)) || p.split != nil && p.split.reads(path)
 	})
 }
 
-// isInFormula reports whether one of the sources computes its amount from the value at a path.
-func isInFormula(sources []source, path string) bool {
+// eachSource visits the sources that events of a type are read from. The zero Type means all types.
+func (p *Parser) eachSource(t Type, visit func(*source)) {
+	visit(&p.typeSource)
+	for of := range p.plans {
+		if t != 0 && t.stream() != stream(of) {
+			continue
+		}
+		for i := range p.plans[of] {
+			visit(&p.plans[of][i])
+		}
+	}
+	for i := range p.attributes {
+		visit(&p.attributes[i].source)
+	}
+}
+
+// isInFormula reports whether events of a type compute an amount from the value at a path.
+func (p *Parser) isInFormula(t Type, path string) (isIn bool) {
 	reads := func(t term) bool { return t.formula != nil && t.formula.reads(path) }
-	return slices.ContainsFunc(sources, func(s source) bool { return slices.ContainsFunc(s.rest, reads) })
+	p.eachSource(t, func(s *source) { isIn = isIn || slices.ContainsFunc(s.rest, reads) })
+	return isIn
 }
 
-// slotsOf returns, for each slot, whether any of the sources reads it.
-func slotsOf(sources []source, slots int) []bool {
-	read := make([]bool, slots)
-	mark := func(slot int) {
+// slotSet says of each slot whether some source reads it.
+type slotSet [maxSlots]bool
+
+// mark adds the slots that a source reads.
+func (set *slotSet) mark(s *source) {
+	add := func(slot int) {
 		if slot >= 0 {
-			read[slot] = true
+			set[slot] = true
 		}
 	}
-	for _, s := range sources {
-		mark(s.slot)
-		for _, t := range s.rest {
-			mark(t.slot)
-			for _, p := range t.parts {
-				mark(p.slot)
-			}
+	add(s.slot)
+	for i := range s.rest {
+		add(s.rest[i].slot)
+		for _, p := range s.rest[i].parts {
+			add(p.slot)
 		}
 	}
-	return read
 }
 
-// unread collects the unused paths of one record. It stops silently at invalid JSON.
+// unread collects the unused paths of one record. Its methods take the index of a value, and return the index after it.
+// At invalid JSON, they stop silently and return failed.
 type unread struct {
-	in    *jsontext.Decoder
+	data  []byte
 	lines bool // whether this event type has line items
 	found []string
 }
 
-// object visits the members of the object at node n. The two slices mark which slots are used at this level and in a
+// object visits the members of the object at node n. The two sets have the slots that are used at this level and in a
 // line item, respectively.
-func (u *unread) object(n *node, path string, read, ofLines []bool) bool {
-	if _, err := u.in.ReadToken(); err != nil {
-		return false
+func (u *unread) object(i int, n *node, path []byte, read, ofLines *slotSet) int {
+	i, done := jsonscan.First(u.data, i+1, '}')
+	for !done {
+		end, kind, value, fault := jsonscan.Name(u.data, i)
+		if fault != jsonscan.OK {
+			return failed
+		}
+		name := u.data[i+1 : end]
+		if kind == jsonscan.Escaped {
+			name = jsonscan.AppendUnescaped(nil, name)
+		}
+		child := n.names.find(name)
+		if child == nil && n.amount != nil && (string(name) == "units" || string(name) == "nanos") {
+			name, child = []byte(payload.AmountName), n.amount
+		}
+
+		end = u.value(value, child, path, name, read, ofLines)
+		if end == failed {
+			return failed
+		}
+		i, done, fault = jsonscan.Next(u.data, end, '}')
+		if fault != jsonscan.OK {
+			return failed
+		}
 	}
-	for u.in.PeekKind() == '"' {
-		token, err := u.in.ReadToken()
-		if err != nil {
-			return false
-		}
-		name := token.String()
-		if isPart := name == "units" || name == "nanos"; isPart && n.amount != nil && n.names.find([]byte(name)) == nil {
-			name = payload.AmountName
-		}
-		place := name
-		if path != "" {
-			place = path + "." + name
-		}
-		if !u.value(n.names.find([]byte(name)), place, read, ofLines) {
-			return false
-		}
-	}
-	_, err := u.in.ReadToken()
-	return err == nil
+	return i
 }
 
-// value visits one value. n is nil if the mapping has no path to it.
-func (u *unread) value(n *node, path string, read, ofLines []bool) bool {
-	kind := u.in.PeekKind()
+// pathTo returns the path of a member of an object. Most members never need theirs.
+func pathTo(object, name []byte) []byte {
+	if len(object) == 0 {
+		return name
+	}
+	return slices.Concat(object, []byte{'.'}, name)
+}
+
+// value visits a member of the object at a path. n is nil if the mapping has no path to it.
+func (u *unread) value(i int, n *node, path, name []byte, read, ofLines *slotSet) int {
 	switch {
-	case n == nil:
-	case kind == '{' && n.names.inner:
-		return u.object(n, path, read, ofLines)
-	case kind == '[' && (n.elems != nil || n.each != nil && u.lines):
-		return u.array(n, path, read, ofLines)
+	case n == nil || i >= len(u.data):
+	case u.data[i] == '{' && n.names.inner:
+		return u.object(i, n, pathTo(path, name), read, ofLines)
+	case u.data[i] == '[' && (n.elems != nil || n.each != nil && u.lines):
+		return u.array(i, n, pathTo(path, name), read, ofLines)
 	}
-	value, err := u.in.ReadValue()
-	if err != nil {
-		return false
+
+	end, _, fault := jsonscan.Value(u.data, i, 0)
+	if fault != jsonscan.OK {
+		return failed
 	}
+	value := u.data[i:end]
 	switch string(value) {
 	case "null", `""`, "{}", "[]":
-		return true
+		return end
 	}
 	if inside := payload.Embedded(value); n != nil && value[0] == '"' && inside[0] != '"' {
-		outer := u.in
-		defer func() { u.in = outer }()
-		u.in = jsontext.NewDecoder(bytes.NewReader(inside), jsontext.AllowDuplicateNames(true))
-		return u.value(n, path, read, ofLines)
+		outer := u.data
+		defer func() { u.data = outer }()
+		u.data = inside
+		if u.value(0, n, path, name, read, ofLines) == failed {
+			return failed
+		}
+		return end
 	}
 	if n == nil || !read[n.slot] {
-		u.found = append(u.found, path)
+		u.found = append(u.found, string(pathTo(path, name)))
 	}
-	return true
+	return end
 }
 
-func (u *unread) array(n *node, path string, read, ofLines []bool) bool {
-	if _, err := u.in.ReadToken(); err != nil {
-		return false
-	}
-	for i := 0; u.in.PeekKind() != ']'; i++ {
-		ok := false
+func (u *unread) array(i int, n *node, path []byte, read, ofLines *slotSet) int {
+	i, done := jsonscan.First(u.data, i+1, ']')
+	for element := 0; !done; element++ {
+		end, fault := failed, jsonscan.OK
 		switch {
-		case n.each != nil && u.lines && u.in.PeekKind() == '{':
-			ok = u.object(n.each, path, ofLines, nil)
-		case i < len(n.elems) && n.elems[i] != nil:
-			ok = u.value(n.elems[i], path, read, ofLines)
+		case i >= len(u.data):
+		case n.each != nil && u.lines && u.data[i] == '{':
+			end = u.object(i, n.each, path, ofLines, nil)
+		case element < len(n.elems) && n.elems[element] != nil:
+			end = u.value(i, n.elems[element], nil, path, read, ofLines)
 		default:
-			ok = u.in.SkipValue() == nil
+			end, _, fault = jsonscan.Value(u.data, i, 0)
 		}
-		if !ok {
-			return false
+		if end == failed || fault != jsonscan.OK {
+			return failed
+		}
+
+		i, done, fault = jsonscan.Next(u.data, end, ']')
+		if fault != jsonscan.OK {
+			return failed
 		}
 	}
-	_, err := u.in.ReadToken()
-	return err == nil
+	return i
 }
