@@ -91,6 +91,11 @@ type memory struct {
 	parsed   table.Observation
 	asker    entities.Asker
 	skimmed  []byte
+	shared   []byte
+	hashes   []uint64 // of the request's entities and its order
+	values   []table.SeriesValue
+	keys     []string               // of the entities that rules ask, for each event in turn
+	others   [][]*entities.Expected // by index in keys
 }
 
 var memories = sync.Pool{New: func() any { return new(memory) }}
@@ -129,45 +134,75 @@ func (w *work) fail(err error) { w.err = cmp.Or(w.err, err) }
 
 // observe works out what the played events mean to each entity, and completes their memos.
 func (w *work) observe() {
-	var ofOrder []string
+	const usualEntities = 8
+	keys := make([]string, 0, usualEntities)
 	if created := w.row.Creation(); created != nil {
-		ofOrder = w.set.Entities(nil, w.factsAt(created))
+		keys = w.set.Entities(keys, w.factsAt(created))
 	}
-	w.result.Entities = ofOrder
 	if w.payment != nil {
-		w.result.Entities = w.set.Entities(ofOrder, w.factsAt(w.payment))
+		keys = w.set.Entities(keys, w.factsAt(w.payment))
 	}
+	if len(keys) > 0 {
+		w.result.Entities = keys
+	}
+
+	w.hashes = w.hashes[:0]
+	for _, key := range keys {
+		w.hashes = append(w.hashes, xxhash.Sum64String(key))
+	}
+	w.hashes = append(w.hashes, xxhash.Sum64String(table.OrderEntity(w.orderID)))
+
+	w.shared = w.shared[:0]
 	for i, p := range w.played {
-		m, o := p.memo, &w.observed[i]
-		w.set.Observe(w.factsAt(p.entry), o)
-		m.entities = make([]entityMemo, 0, len(w.result.Entities)+2)
-		for _, x := range o.Observations {
-			if x.Key == rule.ShopEntity { // a surge rests on results, so requests don't count
-				continue
-			}
-			_, err := w.parsed.Parse(x.Body)
-			w.fail(err)
-			m.currency = w.parsed.Currency
-			m.add(xxhash.Sum64String(x.Key), slices.Clone(w.parsed.Values))
+		w.set.Observe(w.factsAt(p.entry), &w.observed[i])
+		w.complete(p, w.observed[i].Observations)
+		if !w.req.DryRun && !p.memo.isReplay {
+			w.shared = p.memo.append(w.shared)
 		}
-		if p.entry == w.payment {
-			w.addTry(m)
+	}
+	if len(w.shared) > 0 {
+		w.result.Shared = slices.Clone(w.shared)
+	}
+}
+
+// complete fills the memo of a played event. Its values share one slice, because the collector visits each object of
+// each remembered request.
+func (w *work) complete(p played, observations []rule.EntityObservation) {
+	m := p.memo
+	m.entities, w.values = make([]entityMemo, 0, len(w.hashes)+1), w.values[:0]
+	for _, x := range observations {
+		if x.Key == rule.ShopEntity { // a surge rests on results, so requests don't count
+			continue
 		}
-		for _, key := range append(slices.Clip(w.result.Entities), table.OrderEntity(w.orderID)) {
-			if hash := xxhash.Sum64String(key); m.expectedOf(hash) == nil {
-				m.add(hash, nil)
-			}
+		parse := w.parsed.ParseWithoutTexts
+		if len(m.entities) == 0 { // for the currency, which is the same in all
+			parse = w.parsed.Parse
 		}
-		if !w.req.DryRun && !m.isReplay {
-			w.result.Shared = m.append(w.result.Shared)
+		_, err := parse(x.Body)
+		w.fail(err)
+		m.currency = cmp.Or(m.currency, w.parsed.Currency)
+		w.values = append(w.values, w.parsed.Values...)
+		m.add(xxhash.Sum64String(x.Key), w.values[len(w.values)-len(w.parsed.Values):])
+	}
+	values := slices.Clone(w.values)
+	for i := range m.entities {
+		n := len(m.entities[i].Values)
+		m.entities[i].Values, values = values[:n:n], values[n:]
+	}
+
+	if p.entry == w.payment {
+		w.addTry(m)
+	}
+	for _, hash := range w.hashes {
+		if m.expectedOf(hash) == nil {
+			m.add(hash, nil)
 		}
 	}
 }
 
 // judge adds the rules that match the played events.
 func (w *work) judge() {
-	var keys []string // of the entities that rules ask, for each event in turn
-	var memos []*memo
+	keys, memos := w.keys[:0], make([]*memo, 0, len(w.observed))
 	for i, p := range w.played {
 		o := &w.observed[i]
 		judged := o.Observations[:0]
@@ -179,7 +214,9 @@ func (w *work) judge() {
 		}
 		o.Observations, memos = judged, append(memos, p.memo)
 	}
-	others := w.recent.exchange(memos, keys, w.now, w.req.DryRun)
+	others := slices.Grow(w.others[:0], len(keys))[:len(keys)]
+	w.keys, w.others = keys, others
+	w.recent.exchange(others, memos, keys, w.now, w.req.DryRun)
 	for i, p := range w.played {
 		found := slices.Clone(w.observed[i].Findings)
 		for _, x := range w.observed[i].Observations {

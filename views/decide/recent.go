@@ -78,19 +78,20 @@ func (r *Recent) Forget(keys ...string) {
 	}
 }
 
-// exchange returns the other requests of each entity, and remembers a request's own events unless it is a dry run. It
-// does both at once, so of two concurrent requests, one counts the other.
-func (r *Recent) exchange(own []*memo, keys []string, now int64, dryRun bool) [][]*entities.Expected {
-	others := make([][]*entities.Expected, len(keys))
+// exchange overwrites the lists in others with the other requests of each entity, and remembers a request's own events
+// unless it is a dry run. It does both at once, so of two concurrent requests, one counts the other.
+func (r *Recent) exchange(others [][]*entities.Expected, own []*memo, keys []string, now int64, dryRun bool) {
 	if r == nil {
-		return others
+		clear(others)
+		return
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for i, key := range keys {
 		hash := xxhash.Sum64String(key)
 		list := r.byEntity[hash]
-		list = slices.Clone(list[sort.Search(len(list), func(k int) bool { return list[k].At > now-r.remember }):])
+		oldest := sort.Search(len(list), func(k int) bool { return list[k].At > now-r.remember })
+		list = append(others[i][:0], list[oldest:]...)
 		for _, m := range own {
 			if old := r.byID[m.id].expectedOf(hash); old != nil {
 				list = without(list, old)
@@ -104,7 +105,6 @@ func (r *Recent) exchange(own []*memo, keys []string, now int64, dryRun bool) []
 		}
 	}
 	r.trim(now)
-	return others
 }
 
 // exchangeTries returns an order's other tries; see work.addTry. The stub is an attempt's memo with nothing but its
@@ -154,7 +154,9 @@ func (r *Recent) put(m *memo) {
 		}
 		list := r.byEntity[e.key]
 		list = slices.Insert(list, sort.Search(len(list), func(k int) bool { return list[k].At > e.At }), &e.Expected)
-		r.byEntity[e.key] = slices.Delete(list, 0, max(len(list)-maxPerEntity, 0))
+		excess := max(len(list)-maxPerEntity, 0)
+		clear(list[:excess])
+		r.byEntity[e.key] = list[excess:]
 	}
 	r.byID[m.id], r.bytes = m, r.bytes+m.size()
 	heap.Push(&r.queue, m)
@@ -163,6 +165,9 @@ func (r *Recent) put(m *memo) {
 func (r *Recent) remove(m *memo) {
 	for i := range m.entities {
 		e := &m.entities[i]
+		if len(e.Values) == 0 { // put didn't list it
+			continue
+		}
 		if list := without(r.byEntity[e.key], &e.Expected); len(list) > 0 {
 			r.byEntity[e.key] = list
 		} else {
