@@ -1,6 +1,7 @@
 package views
 
 import (
+	"sync"
 	"time"
 
 	"weir/processors/entities"
@@ -12,10 +13,20 @@ type FraudRows struct {
 	views    *Views
 	hasRules bool // without rules, only the table of orders exists
 	started  time.Time
+	series   sync.Map // partition → *seriesRow
+}
+
+// seriesRow is the row entities.SeriesKey, as of a view's run and number of transactions. An answer needs it with each
+// of its entities, and it changes so rarely that it is on the disk.
+type seriesRow struct {
+	runs, changes int64
+	row           []byte
 }
 
 // FraudRows returns a reader of the tables of orders, entities and alerts.
-func (v *Views) FraudRows(hasRules bool) *FraudRows { return &FraudRows{v, hasRules, time.Now()} }
+func (v *Views) FraudRows(hasRules bool) *FraudRows {
+	return &FraudRows{views: v, hasRules: hasRules, started: time.Now()}
+}
 
 // Order returns an order's row, or nil if there is none.
 func (r *FraudRows) Order(id string) (*rows.Order, error) {
@@ -33,9 +44,25 @@ func (r *FraudRows) Entity(key string) (row, series []byte, err error) {
 	defer v.mu.RUnlock()
 	row, partition, err := v.atHome(key)
 	if err == nil && v.deps.Copies != nil {
-		series, err = v.rowAt(partition, entities.SeriesKey)
+		series, err = r.seriesAt(v.view, partition)
 	}
 	return row, series, err
+}
+
+// seriesAt returns a partition's row entities.SeriesKey. It reads that once for each transaction that the view sees,
+// but always from a remote table, whose rows may be ahead of the view. The caller holds v.mu.
+func (r *FraudRows) seriesAt(v *view, partition int32) ([]byte, error) {
+	runs, changes := v.runs.Load(), v.changes.Load()
+	stored, _ := r.series.Load(partition)
+	if known, ok := stored.(*seriesRow); ok && known.runs == runs && known.changes == changes {
+		return known.row, nil
+	}
+
+	row, err := v.rowAt(partition, entities.SeriesKey)
+	if err == nil && !v.deps.Copies.IsRemote(v.table) {
+		r.series.Store(partition, &seriesRow{runs, changes, row})
+	}
+	return row, err
 }
 
 // Case returns the encoded alerts of an entity.

@@ -62,6 +62,13 @@ func assessmentHooks(c *core.Server, recent *decide.Recent, judge *verdict.Judge
 		hooks.Compare = func(r *assessment.Record) (*assessment.Comparison, bool) {
 			return judge.Compare(r, c.Tables.Alerts.Progress().CaughtUpAt, time.Now())
 		}
+		hooks.MayCompare = func(orderID string, at time.Time) bool {
+			if c.Tables.Alerts.Progress().CaughtUpAt.Before(at) {
+				return false
+			}
+			row, err := judge.Rows.Order(orderID)
+			return row != nil && err == nil
+		}
 	}
 	return hooks
 }

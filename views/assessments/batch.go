@@ -14,18 +14,29 @@ import (
 // batch collects changes that are written together with the position, so that every record counts exactly once.
 type batch struct {
 	st      *store
+	now     time.Time
 	cutoff  time.Time // older records have expired
 	values  map[string][]byte
 	minutes map[string]*tally
-	err     error // the first failed read
+	orders  map[string]*entry // whose records change, each with its only entry if that is known
+	err     error             // the first failed read
 
-	answered []string // places of this server's new records
-	erased   []*entry // as they were before
-	stopped  []*entry // new records for Hooks.Stopped
+	answered []answered // this server's new records
+	erased   []*entry   // as they were before
+	stopped  []*entry   // new records for Hooks.Stopped
 }
 
 func (st *store) begin(now time.Time) *batch {
-	return &batch{st: st, cutoff: now.Add(-st.retention()), values: map[string][]byte{}, minutes: map[string]*tally{}}
+	return st.beginFor(0, now)
+}
+
+// keysPerRecord is how many keys a new record usually has, with those of its entities.
+const keysPerRecord = 10
+
+// beginFor is like begin, with room for a number of records.
+func (st *store) beginFor(records int, now time.Time) *batch {
+	return &batch{st: st, now: now, cutoff: now.Add(-st.retention()), minutes: map[string]*tally{},
+		values: make(map[string][]byte, keysPerRecord*records), orders: make(map[string]*entry, records)}
 }
 
 func (b *batch) get(key string) []byte {
@@ -54,15 +65,11 @@ func (b *batch) minute(at time.Time) *tally {
 
 var errInvalid = errors.New("its id, order, time or action is missing, or doesn't match its key")
 
-// parse decodes and checks a record of the topic.
-func parse(order, id string, value []byte) (*entry, error) {
-	e := new(entry)
-	if err := json.Unmarshal(value, &e.Record); err != nil {
-		return nil, err
-	}
+// check returns an error if a record of the topic is invalid, and otherwise sets the flags that follow from it.
+func (e *entry) check(order, id string) error {
 	action := chosen(&e.Record)
 	if id == "" || e.ID != id || e.OrderID != order || e.At.IsZero() || !e.Action.Valid() || !action.Valid() {
-		return nil, errInvalid
+		return errInvalid
 	}
 	e.flags = flags(slices.Index(actions, action))
 	e.mark(isFallback, e.Fallback != "")
@@ -71,11 +78,14 @@ func parse(order, id string, value []byte) (*entry, error) {
 		e.mark(isDifferent, later.Differs)
 		e.mark(isMissed, later.Differs && assessment.Stronger(action, later.Action) != action)
 	}
-	return e, nil
+	return nil
 }
 
 // find returns the entry with an id, or nil.
 func (b *batch) find(id string) *entry {
+	if b.st.known.lacks(keyID + id) {
+		return nil
+	}
 	if at := b.get(keyID + id); at != nil {
 		return b.at(string(at) + id)
 	}
@@ -91,8 +101,17 @@ func (b *batch) apply(key, value []byte, own, erased bool) error {
 		}
 		return nil
 	}
-	e, err := parse(order, id, value)
-	if err != nil || e.At.Before(b.cutoff) {
+
+	e := new(entry)
+	if err := json.Unmarshal(value, &e.Record); err != nil {
+		return err
+	}
+	return b.applyDecoded(order, id, e, value, own, erased)
+}
+
+// applyDecoded is like apply, for a value that the entry already has. The batch takes the entry.
+func (b *batch) applyDecoded(order, id string, e *entry, value []byte, own, erased bool) error {
+	if err := e.check(order, id); err != nil || e.At.Before(b.cutoff) {
 		return err
 	}
 	if e.Later != nil && !erased && b.addComparison(e, value) {
@@ -127,13 +146,14 @@ func (b *batch) addComparison(e *entry, value []byte) bool {
 		t.addComparison(was, -1)
 		t.addComparison(e.flags, 1)
 		b.put(e, value, was)
+		b.orders[e.OrderID] = nil
 	}
 	return true
 }
 
 // put stores an entry that had the given flags before, or that is new if they are 0.
 func (b *batch) put(e *entry, value []byte, was flags) {
-	place, stored := e.place(), append([]byte{byte(e.flags)}, value...)
+	place, stored := e.place(), slices.Concat([]byte{byte(e.flags)}, value)
 	b.values[keyRecord+place] = stored
 	if was != 0 && (was^e.flags)&notable == 0 { // filters read only those flags
 		return
@@ -147,13 +167,21 @@ func (b *batch) put(e *entry, value []byte, was flags) {
 }
 
 func (b *batch) insert(e *entry, value []byte) {
-	place := e.place()
-	b.values[keyID+e.ID] = []byte(place[:stampSize])
+	place, ofID, ofOrder := e.place(), keyID+e.ID, orderPrefix(e.OrderID)
+	isFirst := b.st.known.lacks(ofOrder)
+	b.st.known.add(ofID)
+	b.st.known.add(ofOrder)
+	b.orders[e.OrderID] = nil
+	if isFirst && e.Later == nil && len(value) <= maxFreshBytes {
+		b.orders[e.OrderID] = e
+	}
+
+	b.values[ofID] = []byte(place[:stampSize])
 	b.put(e, value, 0)
 	b.putEntities(e, []byte(e.OrderID))
 	b.minute(e.At).add(e, 1)
 	if e.flags&(isOwn|isCompared) == isOwn {
-		b.answered = append(b.answered, place)
+		b.answered = append(b.answered, answered{place, e.OrderID})
 	}
 	if e.HeldOut != "" {
 		b.values[keyHeldOut+place] = []byte{byte(e.flags)}
@@ -162,7 +190,10 @@ func (b *batch) insert(e *entry, value []byte) {
 		b.stopped = append(b.stopped, e)
 	}
 	// An order counts as blocked only by its latest record. Two servers' records may arrive out of order.
-	latest := b.get(keyLatest + e.OrderID)
+	var latest []byte
+	if !isFirst {
+		latest = b.get(keyLatest + e.OrderID)
+	}
 	if len(latest) > 0 && string(latest[1:]) > place {
 		return
 	}
@@ -176,6 +207,7 @@ func (b *batch) insert(e *entry, value []byte) {
 }
 
 func (b *batch) remove(e *entry) {
+	b.orders[e.OrderID] = nil
 	place := e.place()
 	for _, key := range []string{keyRecord + place, keyID + e.ID, orderPrefix(e.OrderID) + place, keyNotable + place} {
 		b.values[key] = nil
@@ -201,5 +233,11 @@ func (b *batch) commit() error {
 	}
 	b.values[keyState] = state
 	b.st.isUsed.Store(true)
-	return b.st.db.Write(b.values)
+
+	b.st.fresh.drop(b.orders)
+	if err := b.st.db.Write(b.values); err != nil {
+		return err
+	}
+	b.st.fresh.add(b.orders, b.now)
+	return nil
 }

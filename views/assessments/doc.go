@@ -10,6 +10,8 @@
 //	share.go    passes other servers' requests on
 //	follow.go   keeps the local copy current
 //	store.go    the local copy: its keys and their expiry
+//	known.go    knows which ids and orders the copy lacks
+//	fresh.go    keeps the records of new orders decoded
 //	batch.go    how a record changes the copy
 //	list.go     finds records in the copy
 //	entities.go finds the orders that were asked about with an entity

@@ -190,6 +190,7 @@ func (f *follower) Store(context.Context) (err error) {
 	}
 	if err == nil && now.Sub(f.expired) >= expireEvery {
 		var done bool
+		f.st.fresh.add(nil, now)
 		if done, err = f.st.expire(now); done {
 			f.expired = now
 		}
@@ -203,10 +204,12 @@ func (f *follower) Store(context.Context) (err error) {
 
 // apply writes records to the copy, and then starts what depends on them.
 func (f *follower) apply(records []*kgo.Record, now time.Time) error {
-	b := f.st.begin(now)
+	if err := f.st.learnKeys(learnPerRecord * len(records)); err != nil {
+		return err
+	}
+	b := f.st.beginFor(len(records), now)
 	for _, r := range records {
-		own := bytes.Equal(header(r, headerServer), f.name)
-		if err := b.apply(r.Key, r.Value, own, header(r, headerErased) != nil); err != nil {
+		if err := f.applyOne(b, r); err != nil {
 			f.cfg.Logger.Warn("skipping invalid assessment", "topic", r.Topic, "partition", r.Partition,
 				"offset", r.Offset, "error", err)
 		}
@@ -241,4 +244,14 @@ func (f *follower) apply(records []*kgo.Record, now time.Time) error {
 		return f.st.db.Purge()
 	}
 	return nil
+}
+
+// applyOne adds a record to a batch. It doesn't decode an answer that this process has just encoded.
+func (f *follower) applyOne(b *batch, r *kgo.Record) error {
+	own, erased := bytes.Equal(header(r, headerServer), f.name), header(r, headerErased) != nil
+	order, id := splitKey(r.Key)
+	if sent := f.unstored.get(id); sent.decoded != nil && bytes.Equal(sent.value, r.Value) {
+		return b.applyDecoded(order, id, &entry{Record: *sent.decoded}, r.Value, own, erased)
+	}
+	return b.apply(r.Key, r.Value, own, erased)
 }

@@ -110,7 +110,7 @@ func (s *Service) notReady() error {
 // Get returns the record with an id, or nil if there is none. It finds this server's answers at once, and those of
 // other servers after a few hundredths of a second.
 func (s *Service) Get(id string) (*assessment.Record, error) {
-	if value := s.unstored.get(id); value != nil { // look here first: a record leaves only after the copy has it
+	if value := s.unstored.get(id).value; value != nil { // look here first: it leaves only after the copy has it
 		r := new(assessment.Record)
 		return r, json.Unmarshal(value, r)
 	}
@@ -119,7 +119,7 @@ func (s *Service) Get(id string) (*assessment.Record, error) {
 		return nil, s.notReady()
 	}
 	complete := s.complete.Load()
-	at, err := st.db.Get(keyID + id)
+	at, err := st.stampOf(id)
 	switch {
 	case err != nil:
 		return nil, st.note(err)
@@ -133,6 +133,14 @@ func (s *Service) Get(id string) (*assessment.Record, error) {
 		return nil, err
 	}
 	return &e.Record, nil
+}
+
+// stampOf returns the stamp of the record with an id, or nil.
+func (st *store) stampOf(id string) ([]byte, error) {
+	if st.known.lacks(keyID + id) {
+		return nil, nil
+	}
+	return st.db.Get(keyID + id)
 }
 
 // at returns the entry at a place, or nil.
@@ -160,26 +168,45 @@ func (s *Service) List(f *Filter) (*List, error) {
 }
 
 // OfOrder returns an order's newest records, newest first, and whether it is sure that none are missing. If Kafka's
-// ACLs don't cover the topic, nothing is recorded, so there is nothing to wait for.
+// ACLs don't cover the topic, nothing is recorded, so there is nothing to wait for. The records' slices must not
+// be modified.
 func (s *Service) OfOrder(id string) (records []assessment.Record, complete bool) {
 	own := s.unstored.newestOf(id) // look here first: a record leaves only after the copy has it
 	if st := s.store.Load(); st != nil {
 		complete = s.following.Load() && s.complete.Load()
 		if st.isUsed.Load() { // it is asked about every changed order, also in shops that never ask at checkout
-			if list, err := st.list(&Filter{order: id, limit: maxOfOrder, before: afterAll}, time.Now()); err == nil {
-				records = list.Assessments
-			} else {
-				complete = false
-			}
+			var err error
+			records, err = st.ofOrder(id, time.Now())
+			complete = complete && err == nil
 		}
 	}
+	if own == nil {
+		return records, complete || s.denied.Load()
+	}
+
 	var r assessment.Record
 	isStored := func(stored assessment.Record) bool { return stored.ID == r.ID }
-	if own != nil && json.Unmarshal(own, &r) == nil && !slices.ContainsFunc(records, isStored) {
+	if json.Unmarshal(own, &r) == nil && !slices.ContainsFunc(records, isStored) {
 		records = append(records, r)
 		slices.SortStableFunc(records, func(a, b assessment.Record) int { return b.At.Compare(a.At) })
 	}
 	return records, complete || s.denied.Load()
+}
+
+// ofOrder returns an order's newest records, newest first.
+func (st *store) ofOrder(id string, now time.Time) ([]assessment.Record, error) {
+	if st.known.lacks(orderPrefix(id)) {
+		return nil, nil
+	}
+	if e := st.fresh.get(id); e != nil && now.Sub(e.At) < st.retention() {
+		return []assessment.Record{e.Record}, nil
+	}
+
+	list, err := st.list(&Filter{order: id, limit: maxOfOrder, before: afterAll}, now)
+	if err != nil {
+		return nil, err
+	}
+	return list.Assessments, nil
 }
 
 func (st *store) list(f *Filter, now time.Time) (*List, error) {

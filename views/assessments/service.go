@@ -20,6 +20,8 @@ import (
 type Hooks struct {
 	// Compare returns what the stream found at a record's events, or false if it hasn't judged them yet.
 	Compare func(*assessment.Record) (*assessment.Comparison, bool)
+	// MayCompare returns false if Compare is sure to, for an answer about an order at the given time.
+	MayCompare func(orderID string, at time.Time) bool
 	// Share receives what other servers passed to Record, and after a restart also this server's earlier requests.
 	Share func(shared []byte, at time.Time)
 	// Forget receives the orders of erased records, as order:ID.

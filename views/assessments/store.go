@@ -45,6 +45,12 @@ func orderPrefix(order string) string {
 	return string(binary.AppendUvarint([]byte(keyOrder), uint64(len(order)))) + order
 }
 
+// orderPrefixIn returns the orderPrefix that a keyOrder starts with.
+func orderPrefixIn(key []byte) []byte {
+	length, width := binary.Uvarint(key[len(keyOrder):])
+	return key[:min(uint64(len(keyOrder)+max(width, 0))+length, uint64(len(key)))]
+}
+
 // flags summarize a record, so that a filter doesn't have to decode it.
 type flags byte
 
@@ -109,6 +115,8 @@ type store struct {
 	failure atomic.Pointer[error] // corruption that a reader found
 	isUsed  atomic.Bool           // it has had a record
 	oldest  string                // all earlier places have expired; a scan would have to skip their tombstones
+	known   knownKeys
+	fresh   freshOrders
 }
 
 func openStore(dir string, retention time.Duration, log *slog.Logger) (*store, error) {
@@ -126,6 +134,7 @@ func openStore(dir string, retention time.Duration, log *slog.Logger) (*store, e
 		}
 	} else {
 		st.EntitiesSince = time.Unix(0, 0).UTC()
+		err = errors.Join(err, st.learnKeys(1))
 	}
 	if err != nil {
 		return nil, errors.Join(err, db.Remove())
@@ -199,16 +208,16 @@ func (st *store) replayStopped(fn func(*assessment.Record)) error {
 	return err
 }
 
-// uncompared returns the places of this server's newest records that have no comparison, oldest first.
-func (st *store) uncompared(since time.Time, limit int) (places []string, err error) {
+// uncompared returns this server's newest records that have no comparison, oldest first, and without their orders.
+func (st *store) uncompared(since time.Time, limit int) (answers []answered, err error) {
 	scanned := 0
 	err = st.db.Scan(keyRecord+stamp(since), keyRecord+afterAll, true, func(key, value []byte) bool {
 		if flags(value[0])&(isOwn|isCompared|isErased) == isOwn {
-			places = append(places, string(key[1:]))
+			answers = append(answers, answered{place: string(key[1:])})
 		}
 		scanned++
 		return scanned < limit
 	})
-	slices.Reverse(places)
-	return places, err
+	slices.Reverse(answers)
+	return answers, err
 }

@@ -154,6 +154,18 @@ func checkCopy(t *testing.T, st *store, all []*assessment.Record, now time.Time)
 		}
 	}
 
+	byOrder := map[string][]assessment.Record{}
+	for _, r := range all {
+		byOrder[r.OrderID] = append(byOrder[r.OrderID], *r)
+	}
+	for i := range 90 {
+		order := fmt.Sprint("o/", i)
+		got, want := must(st.ofOrder(order, now)), byOrder[order]
+		if len(got)+len(want) > 0 && !reflect.DeepEqual(got, want) {
+			t.Errorf("order %s: got %v, want %v", order, got, want)
+		}
+	}
+
 	want, seen := map[string]int64{}, map[string]bool{}
 	var took []int64
 	for _, r := range all {
@@ -242,8 +254,8 @@ func TestInvalidFiltersNameTheirParameter(t *testing.T) {
 
 func TestWaitingGivesUpOnTheOldestAtItsLimit(t *testing.T) {
 	w := waiting{ages: compareAges}
-	w.postpone(stamp(noon)+"old", 0)
-	if dropped := w.add(slices.Repeat([]string{stamp(noon) + "new"}, maxWaiting)); dropped != 1 {
+	w.postpone(answered{place: stamp(noon) + "old"}, 0)
+	if dropped := w.add(slices.Repeat([]answered{{place: stamp(noon) + "new"}}, maxWaiting)); dropped != 1 {
 		t.Errorf("dropped %d answers, want 1", dropped)
 	}
 	if len(w.queues[0]) != maxWaiting || len(w.queues[1]) != 0 {

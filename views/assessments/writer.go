@@ -1,6 +1,7 @@
 package assessments
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -31,14 +32,21 @@ func (s *Service) openProducer() error {
 	return err
 }
 
-// Record stores an answer without blocking. The other servers' Hooks.Share receives shared.
+// Record stores an answer without blocking. The other servers' Hooks.Share receives shared. The record's
+// slices must not be modified afterwards.
 func (s *Service) Record(r *assessment.Record, shared []byte) {
 	value, err := json.Marshal(r)
 	if err != nil {
 		s.lose(err)
 		return
 	}
-	s.unstored.put(r.ID, r.OrderID, value)
+	sent := unstoredRecord{order: r.OrderID, value: value}
+	// Encoding replaces invalid UTF-8, and the copy must index what it will read later.
+	if !bytes.Contains(value, []byte(`\ufffd`)) {
+		sent.decoded = new(*r)
+	}
+	s.unstored.put(r.ID, sent)
+
 	record := &kgo.Record{Key: keyOf(r), Value: value, Timestamp: r.At,
 		Headers: []kgo.RecordHeader{{Key: headerServer, Value: s.name}, {Key: headerShared, Value: shared}}}
 	s.producer.Load().TryProduce(context.Background(), record, func(_ *kgo.Record, err error) {
@@ -82,12 +90,16 @@ type unstored struct {
 	bytes        int                       // in newer
 }
 
+// maxDecoded limits the records that also wait in decoded form, because only their JSON counts towards the limit.
+const maxDecoded = 2048
+
 type unstoredRecord struct {
-	order string
-	value []byte
+	order   string
+	value   []byte
+	decoded *assessment.Record // may be nil
 }
 
-func (u *unstored) put(id, order string, value []byte) {
+func (u *unstored) put(id string, r unstoredRecord) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if u.newer == nil {
@@ -99,8 +111,11 @@ func (u *unstored) put(id, order string, value []byte) {
 		}
 		u.newer, u.older, u.bytes = map[string]unstoredRecord{}, u.newer, 0
 	}
-	u.bytes += len(value) - len(u.newer[id].value)
-	u.newer[id], u.newest[order] = unstoredRecord{order, value}, id
+	if len(u.newer)+len(u.older) >= maxDecoded {
+		r.decoded = nil
+	}
+	u.bytes += len(r.value) - len(u.newer[id].value)
+	u.newer[id], u.newest[r.order] = r, id
 }
 
 func (u *unstored) unindex(id, order string) {
@@ -114,16 +129,17 @@ func (u *unstored) newestOf(order string) []byte {
 	u.mu.Lock()
 	id := u.newest[order]
 	u.mu.Unlock()
-	return u.get(id)
+	return u.get(id).value
 }
 
-func (u *unstored) get(id string) []byte {
+// get returns a record, whose value is nil if it is missing.
+func (u *unstored) get(id string) unstoredRecord {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	if value := u.newer[id].value; value != nil {
-		return value
+	if r, ok := u.newer[id]; ok {
+		return r
 	}
-	return u.older[id].value
+	return u.older[id]
 }
 
 func (u *unstored) remove(id string) {
