@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"weir/internal/support/rush"
 	"weir/topology/assessment"
 	"weir/topology/rule"
 	"weir/topology/table"
@@ -55,30 +56,70 @@ func (s *Service) assessInTime(set *rule.Set, req *decide.Request) finding {
 	select {
 	case s.working <- struct{}{}:
 	default:
+		rush.Checkouts.NoteLate()
 		return s.assessWithoutTables(set, req, assessment.FallbackOverloaded)
 	}
-	done, tables := make(chan finding, 1), &stoppable{Tables: s.c.Tables}
+
+	done, tables := make(chan *finding, 1), &stoppable{Tables: s.c.Tables}
 	defer tables.stopped.Store(true)
 	go func() {
 		defer func() { <-s.working }()
 		if !tables.stopped.Load() {
-			done <- s.run(set, tables, req)
+			growStack(0)
+			done <- new(s.run(set, tables, req))
 		}
 	}()
-	deadline := time.NewTimer(s.c.Timeout - time.Since(req.Now))
-	defer deadline.Stop()
-	select {
-	case f := <-done:
-		return f
-	case <-deadline.C:
+	if f := s.await(done, tables, req.Now); f != nil {
+		return *f
 	}
+
 	partial := s.assessWithoutTables(set, req, assessment.FallbackTimeout)
 	select {
 	case f := <-done: // it finished in the meantime
-		return f
+		return *f
 	default:
 		return partial
 	}
+}
+
+// await returns the finding of a request that began at the given time, or nil if it is too late.
+//
+// An assessment that is late but isn't waiting for a row only lacks a core. The fallback would take nearly as much CPU,
+// and add to the overload. So such an assessment gets half the timeout more.
+func (s *Service) await(done <-chan *finding, tables *stoppable, began time.Time) *finding {
+	const lateShare = 5 // other work gives way once an answer has taken a fifth of the timeout without waiting for a row
+	timer := time.NewTimer(s.c.Timeout/lateShare - time.Since(began))
+	defer timer.Stop()
+	wait := func() *finding {
+		select {
+		case f := <-done:
+			return f
+		case <-timer.C:
+			return nil
+		}
+	}
+	if f := wait(); f != nil {
+		return f
+	}
+	if !tables.isReading.Load() {
+		rush.Checkouts.NoteLate()
+	}
+
+	timer.Reset(s.c.Timeout - time.Since(began))
+	if f := wait(); f != nil || tables.isReading.Load() {
+		return f
+	}
+	timer.Reset(s.c.Timeout / 2)
+	return wait()
+}
+
+// growStack gives a new goroutine the stack that an assessment needs. Go would otherwise double it several times, and
+// move all frames each time.
+//
+//go:noinline
+func growStack(i int) byte {
+	var frame [12 << 10]byte
+	return frame[i]
 }
 
 // assessWithoutTables uses only what is in memory: the request, recent requests and the lists.
@@ -131,19 +172,34 @@ var errSkipped = errors.New("there is no time to read the tables")
 // stoppable skips the reads of an assessment that nobody waits for anymore. They would keep a busy server overloaded.
 type stoppable struct {
 	Tables
-	stopped atomic.Bool
+	stopped, isReading atomic.Bool
 }
 
-func (t *stoppable) current() Tables {
+// begin returns the tables for one read. The caller must call end after it.
+func (t *stoppable) begin() Tables {
+	t.isReading.Store(true)
 	if t.stopped.Load() {
 		return noTables{}
 	}
 	return t.Tables
 }
 
-func (t *stoppable) Order(id string) (*table.Order, error)     { return t.current().Order(id) }
-func (t *stoppable) Entity(key string) ([]byte, []byte, error) { return t.current().Entity(key) }
-func (t *stoppable) Case(entity string) ([]byte, error)        { return t.current().Case(entity) }
+func (t *stoppable) end() { t.isReading.Store(false) }
+
+func (t *stoppable) Order(id string) (*table.Order, error) {
+	defer t.end()
+	return t.begin().Order(id)
+}
+
+func (t *stoppable) Entity(key string) ([]byte, []byte, error) {
+	defer t.end()
+	return t.begin().Entity(key)
+}
+
+func (t *stoppable) Case(entity string) ([]byte, error) {
+	defer t.end()
+	return t.begin().Case(entity)
+}
 
 // noTables fails every read.
 type noTables struct{}

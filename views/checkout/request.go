@@ -3,21 +3,13 @@ package checkout
 import (
 	"bytes"
 	"cmp"
-	"crypto/sha256"
-	"encoding/hex"
 	"errors"
-	"fmt"
-	"slices"
 	"strconv"
-	"strings"
-	"sync"
 	"time"
-
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
 
 	"weir/topology/assessment"
 	"weir/topology/event"
+	"weir/topology/event/jsonscan"
 	"weir/topology/lists"
 	"weir/topology/spelling"
 )
@@ -33,64 +25,11 @@ func (e *InvalidError) Error() string { return e.Location + ": " + e.Detail }
 // unplacedPrefix starts the order id of a request that has none.
 const unplacedPrefix = "unplaced-"
 
-// members holds the fields of a JSON object, still encoded.
-type members map[string]jsontext.Value
+// bodyShape completes the errors about a body as a whole.
+const bodyShape = `send {"order": {…}, "payment": {…}}, or one of the two`
 
-// has reports whether a field has a value.
-func (m members) has(name string) bool {
-	value := string(m[name])
-	return value != "" && value != "null" && value != `""`
-}
-
-// inherit copies a field from another object, unless m has it.
-func (m members) inherit(name string, from members) {
-	if !m.has(name) && from.has(name) {
-		m[name] = from[name]
-	}
-}
-
-// object returns the fields of a nested object, or nil if the field isn't one.
-func (m members) object(name string) members {
-	if m[name].Kind() != '{' {
-		return nil
-	}
-	return membersOf(m[name])
-}
-
-var decoders = sync.Pool{New: func() any { return new(jsontext.Decoder) }}
-
-// membersOf splits a valid JSON object into its fields, which share its memory. null has none.
-func membersOf(object []byte) members {
-	in, _ := decoders.Get().(*jsontext.Decoder)
-	defer decoders.Put(in)
-	in.Reset(bytes.NewBuffer(object), jsontext.AllowDuplicateNames(true))
-	m := members{}
-	for _, err := in.ReadToken(); err == nil && in.PeekKind() == '"'; {
-		token, _ := in.ReadToken()
-		name := token.String()
-		var value jsontext.Value
-		value, err = in.ReadValue()
-		end := int(in.InputOffset())
-		m[name] = object[end-len(value) : end : end]
-	}
-	return m
-}
-
-// setText sets a field to a string that needs no escaping.
-func (m members) setText(name, text string) { m[name] = jsontext.Value(`"` + text + `"`) }
-
-// encode returns the object as JSON.
-func (m members) encode() []byte {
-	out := append(make([]byte, 0, 512), '{')
-	for name, value := range m {
-		if len(out) > 1 {
-			out = append(out, ',')
-		}
-		out, _ = jsontext.AppendQuote(out, name) // decoding has checked that the name is UTF-8
-		out = append(append(out, ':'), value...)
-	}
-	return append(out, '}')
-}
+// fewMembers is the usual size of a nested object, such as a card.
+const fewMembers = 8
 
 // part is the order or the payment of a request.
 type part struct {
@@ -103,26 +42,31 @@ type part struct {
 }
 
 func (p *part) hasType(t event.Type) bool {
-	return string(p.fields["type"]) == strconv.Quote(t.String())
+	return string(p.fields.get("type")) == `"`+t.String()+`"`
 }
 
 // takeTime gives p the time of another part.
 func (p *part) takeTime(from *part) {
-	p.fields["time"], p.event.At = from.fields["time"], from.event.At
+	p.fields.set("time", from.fields.get("time"))
+	p.event.At = from.event.At
 	p.record = p.fields.encode()
 }
 
 // refuseCardNumber returns an error if the card has a card number in any field. Even one that weir doesn't read would
 // reach the source topics with send=true.
 func (p *part) refuseCardNumber() error {
-	values := members{"card": p.fields["card"]}
-	for name, value := range p.fields.object("card") {
-		values["card."+name] = value
+	refusal := func(path string) error {
+		return &InvalidError{"body." + p.name + "." + spelling.Shorten(path, maxName),
+			"looks like a card number, which weir must never get; send your payment provider's fingerprint"}
 	}
-	for path, value := range values {
-		if lists.IsCardNumber(strings.Trim(string(value), `"`)) {
-			return &InvalidError{"body." + p.name + "." + spelling.Shorten(path, maxName),
-				"looks like a card number, which weir must never get; send your payment provider's fingerprint"}
+	isCardNumber := func(value []byte) bool { return lists.IsCardNumber(string(bytes.Trim(value, `"`))) }
+
+	if isCardNumber(p.fields.get("card")) {
+		return refusal("card")
+	}
+	for _, f := range p.fields.object("card", fewMembers) {
+		if isCardNumber(f.value) {
+			return refusal("card." + f.name)
 		}
 	}
 	return nil
@@ -132,15 +76,22 @@ func (p *part) refuseCardNumber() error {
 type question struct {
 	parts    []*part // the order comes first
 	unplaced bool    // the shop gave no order id
+	hash     string  // see checkAndHash
 	warnings []string
 }
 
 // parse converts a request's body to events, filling in what a checkout can't know yet. The id is the assessment's.
 func parse(parser *event.Parser, body []byte, id string, now time.Time) (*question, error) {
+	hash, err := checkAndHash(id, body)
+	if err != nil {
+		return nil, err
+	}
 	q, err := split(body)
 	if err != nil {
 		return nil, err
 	}
+	q.hash = hash
+
 	for _, p := range q.parts {
 		if err := p.refuseCardNumber(); err != nil {
 			return nil, err
@@ -181,53 +132,52 @@ func parse(parser *event.Parser, body []byte, id string, now time.Time) (*questi
 
 // inherit completes the payment from the order. An order that only has an id names a known order, so it is dropped.
 func (q *question) inherit() {
-	order, payment := q.parts[0].fields, q.parts[1].fields
-	order.inherit("order_id", payment)
-	payment.inherit("order_id", order)
+	order, payment := &q.parts[0].fields, &q.parts[1].fields
+	isSame := func(name string) bool { return bytes.Equal(payment.get(name), order.get(name)) }
+	order.inherit("order_id", *payment)
+	payment.inherit("order_id", *order)
+
 	// The stream keeps the facts of an order's first request, so each attempt has to say who made it.
 	for _, name := range []string{"currency", "customer_id", "email_hash", "email", "email_domain"} {
-		payment.inherit(name, order)
+		payment.inherit(name, *order)
 	}
-	if client := payment.object("client"); client != nil {
-		ofOrder := order.object("client")
-		for name := range ofOrder {
-			client.inherit(name, ofOrder)
+	if !isSame("client") {
+		if client := payment.object("client", fewMembers); client != nil {
+			client.inheritAll(order.object("client", fewMembers))
+			payment.set("client", client.encode())
 		}
-		payment["client"] = client.encode()
+		payment.inherit("client", *order)
 	}
-	payment.inherit("client", order)
-	if !payment.has("amount") && order.has("total") && bytes.Equal(payment["currency"], order["currency"]) {
-		payment["amount"] = order["total"]
+	if !payment.has("amount") && order.has("total") && isSame("currency") {
+		payment.set("amount", order.get("total"))
 	}
-	if len(order) == 1 && order.has("order_id") && bytes.Equal(payment["order_id"], order["order_id"]) {
+
+	if len(*order) == 1 && order.has("order_id") && isSame("order_id") {
 		q.parts = q.parts[1:]
 	}
 }
 
-// split returns the parts of a body, without parsing them as events.
+// split returns the parts of a body that is valid JSON, without parsing them as events.
 func split(body []byte) (*question, error) {
-	const shape = `send {"order": {…}, "payment": {…}}, or one of the two`
-	var whole jsontext.Value
-	if syntax, ok := errors.AsType[*jsontext.SyntacticError](json.Unmarshal(body, &whole)); ok {
-		return nil, &InvalidError{"body", fmt.Sprintf("invalid JSON at byte %d (%v); %s", syntax.ByteOffset,
-			syntax.Err, shape)}
+	body = body[jsonscan.Space(body, 0):]
+	if body[0] != '{' && body[0] != 'n' {
+		return nil, &InvalidError{"body", "not a JSON object; " + bodyShape}
 	}
-	if kind := whole.Kind(); kind != '{' && kind != 'n' {
-		return nil, &InvalidError{"body", "not a JSON object; " + shape}
-	}
-	top, q := membersOf(whole), new(question)
+
+	top, q := membersOf(body, 2), &question{parts: make([]*part, 0, 2)}
 	for _, p := range []*part{{name: "order", of: event.OrderCreated}, {name: "payment", of: event.PaymentAttempted}} {
-		isGiven := top.has(p.name) && string(top[p.name]) != "[]" // PHP encodes an empty object as a list
-		if p.fields = top.object(p.name); isGiven && p.fields == nil {
-			return nil, &InvalidError{"body." + p.name, "not a JSON object; " + shape}
+		isGiven := top.has(p.name) && string(top.get(p.name)) != "[]" // PHP encodes an empty object as a list
+		p.fields = top.object(p.name, usualMembers)
+		if isGiven && p.fields == nil {
+			return nil, &InvalidError{"body." + p.name, "not a JSON object; " + bodyShape}
 		}
 		if len(p.fields) > 0 {
 			q.parts = append(q.parts, p)
 		}
-		delete(top, p.name)
+		top.remove(p.name)
 	}
 	if len(q.parts) == 0 {
-		return nil, &InvalidError{"body", "has neither an order nor a payment; " + shape}
+		return nil, &InvalidError{"body", "has neither an order nor a payment; " + bodyShape}
 	}
 	q.warnOfOthers(top)
 	return q, nil
@@ -244,7 +194,7 @@ func (q *question) parsePart(parser *event.Parser, p *part, id string, now time.
 		p.fields.setText("id", id+":"+p.name)
 	}
 	if p.fields.has("snapshot") { // rules skip imported events
-		delete(p.fields, "snapshot")
+		p.fields.remove("snapshot")
 		q.warn("%s.snapshot is ignored, because an answer is about the present", p.name)
 	}
 	clock := now.UTC().Truncate(time.Millisecond).Format(time.RFC3339Nano)
@@ -297,12 +247,4 @@ func (q *question) summary(sent bool) (asked assessment.Asked) {
 		}
 	}
 	return asked
-}
-
-// hashOf returns a hash of a valid body that doesn't depend on white space or the order of fields.
-func hashOf(id string, body []byte) string {
-	tidy := jsontext.Value(slices.Clone(body))
-	_ = tidy.Format(jsontext.ReorderRawObjects(true)) // split has checked the syntax
-	sum := sha256.Sum256(append(tidy, id...))
-	return hex.EncodeToString(sum[:16])
 }

@@ -1,6 +1,7 @@
 package checkout
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"io"
@@ -75,7 +76,7 @@ func (s *Routes) ask(ctx context.Context, in *askInput) (*askOutput, error) {
 	if s.Checkout == nil {
 		return nil, huma.Error503ServiceUnavailable("this server doesn't answer checkouts")
 	}
-	body, err := io.ReadAll(io.LimitReader(in.Request().Body, maxDecideBody+1))
+	body, err := readBody(in.Request())
 	switch {
 	case err != nil:
 		return nil, huma.Error400BadRequest("cannot read the request body: " + err.Error())
@@ -100,6 +101,14 @@ func (s *Routes) ask(ctx context.Context, in *askInput) (*askOutput, error) {
 	out.Reasons, out.Shadow = bodies.ForCheckout(ctx, out.Reasons), bodies.ForCheckout(ctx, out.Shadow)
 	out.Models = bodies.ScoresForCheckout(ctx, out.Models)
 	return &askOutput{out}, nil
+}
+
+// readBody reads at most one byte more than maxDecideBody. It believes only a small Content-Length.
+func readBody(r *http.Request) ([]byte, error) {
+	var body bytes.Buffer
+	body.Grow(int(min(max(r.ContentLength, 0), maxPooledBody)) + bytes.MinRead)
+	_, err := body.ReadFrom(io.LimitReader(r.Body, maxDecideBody+1))
+	return body.Bytes(), err
 }
 
 // checkAsker refuses those whom the gate admits only because they rank above a checkout. A real request counts against

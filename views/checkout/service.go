@@ -105,8 +105,10 @@ type Response struct {
 func (s *Service) Ask(ctx context.Context, r Request) (*Response, error) {
 	now := time.Now()
 	s.asked.Add(1)
-	if key, err := strconv.Unquote(r.Key); err == nil && r.Key[0] == '"' { // the IETF draft's form
-		r.Key = key
+	if strings.HasPrefix(r.Key, `"`) { // the IETF draft's form
+		if key, err := strconv.Unquote(r.Key); err == nil {
+			r.Key = key
+		}
 	}
 	if r.DryRun {
 		r.Key = ""
@@ -142,12 +144,11 @@ func (s *Service) Asked() int64 {
 
 // idOf returns an assessment's id, which every server derives alike from a token's name and an idempotency key.
 func idOf(by, key string) string {
-	id := rand.Text()
-	if key != "" {
-		sum := sha256.Sum256([]byte(by + "\x00" + key))
-		id = base32.StdEncoding.EncodeToString(sum[:])[:26]
+	if key == "" {
+		return strings.ToLower(rand.Text())
 	}
-	return strings.ToLower(id)
+	sum := sha256.Sum256([]byte(by + "\x00" + key))
+	return strings.ToLower(base32.StdEncoding.EncodeToString(sum[:])[:26])
 }
 
 func (s *Service) checkSend(r *Request, q *question) error {
@@ -184,12 +185,11 @@ func (s *Service) answerOnce(ctx context.Context, r *Request, q *question, id st
 		return nil, err
 	}
 	defer done()
-	hash := hashOf(id, r.Body)
 	first, err := s.c.Records.Get(id)
 	switch {
 	case err != nil || first == nil: // the checkout needs an answer, even if the records can't be read
-		return s.answer(r, q, id, hash, now), nil
-	case cmp.Or(first.Asked.Hash, hash) != hash || first.OrderID != q.orderID(id): // erasure removes the hash
+		return s.answer(r, q, id, q.hash, now), nil
+	case cmp.Or(first.Asked.Hash, q.hash) != q.hash || first.OrderID != q.orderID(id): // erasure removes the hash
 		s.invalid.Inc()
 		return nil, &InvalidError{"header.Idempotency-Key",
 			"already used for a different request; use a new key for each payment attempt"}

@@ -16,6 +16,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"weir/internal/dev/testkit/tier"
+	"weir/internal/support/rush"
 	"weir/processors/orders"
 	"weir/topology/assessment"
 	"weir/topology/event"
@@ -246,6 +247,35 @@ func TestFallbackIsNeverWeakerThanWhatWasFound(t *testing.T) {
 				}
 			}
 			time.Sleep(time.Hour) // lets the reads end
+		})
+	}
+}
+
+func TestAnAnswerThatOnlyLacksCPUStaysExactAndHoldsReportsBack(t *testing.T) {
+	for stall, want := range map[time.Duration]string{70 * time.Millisecond: "", time.Hour: assessment.FallbackTimeout} {
+		tier.Bubble(t, func(t *testing.T) {
+			rush.Checkouts = rush.Rush{}
+			var hasStalled atomic.Bool
+			s := new(world).service(t, func(c *Config) {
+				c.Timeout = 50 * time.Millisecond
+				c.Listed = func([]string, string, time.Time) []assessment.Reason {
+					if !hasStalled.Swap(true) {
+						time.Sleep(stall)
+					}
+					return nil
+				}
+			})
+			got := ask(t, s, Request{Body: attempt("o1", "f1", "1.00")})
+			if got.Fallback != want || got.TookUS > 75_000 {
+				t.Errorf("after a stall of %v: got %+v", stall, got)
+			}
+
+			answered := time.Now()
+			rush.Checkouts.GiveWay(t.Context())
+			if time.Since(answered) == 0 {
+				t.Errorf("after a stall of %v, other work doesn't give way", stall)
+			}
+			time.Sleep(stall) // lets the assessment end
 		})
 	}
 }

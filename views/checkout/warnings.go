@@ -3,7 +3,6 @@ package checkout
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -30,8 +29,8 @@ func (q *question) warn(format string, args ...any) {
 
 // warnOfOthers reports the fields that a body has besides its order and payment.
 func (q *question) warnOfOthers(others members) {
-	for _, name := range slices.Sorted(maps.Keys(others)) {
-		q.warnUnread("", name, func() []string { return []string{"order", "payment"} })
+	for _, f := range others {
+		q.warnUnread("", f.name, func() []string { return []string{"order", "payment"} })
 	}
 }
 
@@ -74,7 +73,7 @@ func (q *question) inspect(parser *event.Parser, now time.Time) {
 		if e.Client.IP != "" && event.IPEntity(e.Client.IP) == "" {
 			q.warn("%s.client.ip is a private address, which rules don't count; send the shopper's address", p.name)
 		}
-		if slices.Contains(p.fields.object("client")["ip"], ',') {
+		if slices.Contains(p.fields.object("client", fewMembers).get("ip"), ',') {
 			q.warn("%s.client.ip is a list, and the shopper can forge its first entry; send only the address that "+
 				"your own proxy saw", p.name)
 		}

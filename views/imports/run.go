@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"time"
 
+	"weir/internal/support/rush"
 	"weir/topology/retry"
 	"weir/views/query"
 )
@@ -152,6 +153,7 @@ func (im *importing) send(ctx context.Context, lagLimit int64) error {
 	var batch []byte
 	var sent, pending int64
 	flush := func() error {
+		rush.Checkouts.GiveWay(ctx) // in a view server, for an upload
 		batch[0] = '['
 		refused, err := im.to.Send(ctx, append(batch, ']'))
 		if err != nil {

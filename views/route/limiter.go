@@ -11,6 +11,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"weir/internal/support/rush"
 	"weir/topology/access"
 )
 
@@ -111,7 +112,8 @@ func (s *Server) BeginCheck(r *http.Request) (done func(), err error) { return s
 // PromPattern is the route of PromQL, whose queries have a queue of their own.
 const PromPattern = "/prometheus/"
 
-// limitQueries queues queries per client, so that a busy client delays only its own queries.
+// limitQueries queues queries per client, so that a busy client delays only its own queries. All of them give way to
+// checkouts.
 func (s *Server) limitQueries(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		limiter := &s.queries
@@ -127,6 +129,7 @@ func (s *Server) limitQueries(next http.Handler) http.Handler {
 		switch {
 		case err == nil:
 			defer done()
+			rush.Checkouts.GiveWay(r.Context())
 			next.ServeHTTP(w, r)
 		case errors.As(err, &refused):
 			w.Header().Set("Retry-After", "1")

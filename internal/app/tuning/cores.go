@@ -24,7 +24,7 @@ const (
 // training. While both go on, the process runs more threads than it has cores, and Linux prefers those that just woke.
 const (
 	crowdedThreads = 4                      // per core
-	answerCPU      = 2 * time.Millisecond   // at most; CPU time beyond that is other work
+	answerCPU      = 600 * time.Microsecond // at most; CPU time beyond that is other work
 	asksFor        = time.Minute            // after a checkout's request, more are expected
 	lookSooner     = 100 * time.Millisecond // how often crowding is checked meanwhile
 )

@@ -48,6 +48,8 @@ func TestOnlyCheckoutsBesideOtherWorkCrowdAProcess(t *testing.T) {
 	}{
 		{"a backlog without checkouts", time.Minute, 1.8, 0, false},
 		{"many checkouts alone", time.Minute, 1.3, 1000, false},
+		{"many checkouts beside an import", time.Second, 1.8, 1000, true},
+		{"many checkouts after it", calmFor + time.Second, 0.6, 1000, false},
 		{"an import begins between two checkouts", lookSooner, 1, 0, true},
 		{"a pause in the import", time.Second, 0.1, 50, true},
 		{"after the import", calmFor, 0.1, 50, false},

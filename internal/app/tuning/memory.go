@@ -153,7 +153,7 @@ func atLeast(percent, garbage int) func(live int) int {
 // A collection takes one core for tens of milliseconds, which on a small machine delays answers to checkouts. So a
 // server trades memory for fewer collections: garbagePerRate bytes for each request a second, up to maxLoadGarbage.
 const (
-	garbagePerRate = 192 << 10
+	garbagePerRate = 160 << 10
 	maxLoadGarbage = 256 << 20
 )
 
@@ -175,7 +175,7 @@ func (c *loadGarbage) allowed(asked int64, now time.Time) int {
 
 // changesPerRequest is how many changes of orders allow as much garbage as a checkout's request. Without that, a view
 // server on a fast stream spends a quarter of its CPU on collections.
-const changesPerRequest = 6
+const changesPerRequest = 5
 
 // serverPercent is like atLeast, but allows more garbage while the given count of requests rises.
 func serverPercent(percent, garbage int, requests func() int64) func(live int) int {

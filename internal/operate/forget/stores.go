@@ -37,6 +37,7 @@ var stores = []store{
 		topology/erasure.Requests internal/figures/derived internal/fraud/rules.NoiseWatch internal/fraud/rules.Follower
 		views.view views.Alerts views.OrderList views/orderlist.Index views/links.Index views/search.Index
 		views/assessments.Service views/assessments.store views/decide.Recent views/books.Follower
+		views/assessments.freshOrders
 		views/deadletter.Reader views/incidents.book views/incidents.Service views/labels.decided topology/compacted
 		views/queue.Service views/queue.trusted views/query.Catalogue views/prom.server views/webhook.mirror
 		views/queue.packed views/queue.archive views/queue.offer views/queue.confirmed
@@ -65,7 +66,7 @@ var stores = []store{
 		internal/figures/questions.overviewCache views.linkPace views/monitors.Watcher
 		internal/figures/vitals
 		views/assessments.waiting views/coverage views/election views/ledger.Service views/ledger.Watcher
-		views/ledger.queriedCounts
+		views/ledger.queriedCounts views/assessments.knownKeys views.FraudRows internal/support/rush
 		views/live.batches views/live.meter views/live.turns internal/support/fair
 		views/live.shares views/live.StatusTopics views/query.commonestCurrency views/signin views/sink.Health
 		views/status views/tokens views/verdict/push.tables views/verdict/push.Service views/webhook.Sender

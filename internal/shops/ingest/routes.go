@@ -10,6 +10,7 @@ import (
 
 	"weir/internal/app/core"
 	"weir/internal/support/bodies"
+	"weir/internal/support/rush"
 	"weir/topology/access"
 	"weir/topology/event/provider"
 	"weir/views/imports"
@@ -94,7 +95,7 @@ type eventsInput struct {
 
 type eventsOutput struct{ Body bodies.EventsReceipt }
 
-func (s *Routes) sendEvents(_ context.Context, in *eventsInput) (*eventsOutput, error) {
+func (s *Routes) sendEvents(ctx context.Context, in *eventsInput) (*eventsOutput, error) {
 	if err := s.CheckSender(in.Request()); err != nil {
 		return nil, err
 	}
@@ -102,6 +103,7 @@ func (s *Routes) sendEvents(_ context.Context, in *eventsInput) (*eventsOutput, 
 		if err := s.AdmitImport(); err != nil {
 			return nil, err
 		}
+		rush.Checkouts.GiveWay(ctx)
 	}
 	receipt, err := s.Events.Take(in.Request(), in.Topic)
 	if err != nil {
