@@ -45,9 +45,9 @@ func TestAnAnswerAllocatesLittleAndAHotCardReadsNoMore(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	const requests = 600
+	const requests, maxObjects, maxBytes = 600, 380, 45_000
 	reads := map[bool]int64{}
-	for isHot, most := range map[bool]struct{ objects, bytes uint64 }{false: {390, 45_000}, true: {460, 48_000}} {
+	for _, isHot := range []bool{false, true} {
 		tier.Bubble(t, func(t *testing.T) {
 			w := new(world)
 			s := w.service(t, func(c *Config) { c.Rules, c.Records = rule.NewCurrent(builtIn), unrecorded{} })
@@ -73,9 +73,9 @@ func TestAnAnswerAllocatesLittleAndAHotCardReadsNoMore(t *testing.T) {
 
 			reads[isHot] = w.entityReads.Load()
 			t.Logf("hot card %t: %d objects, %d bytes, %d reads", isHot, objects, bytes, reads[isHot])
-			if objects > most.objects || bytes > most.bytes {
-				t.Errorf("hot card %t: an answer allocates %d objects and %d bytes, want at most %+v", isHot, objects,
-					bytes, most)
+			if objects > maxObjects || bytes > maxBytes {
+				t.Errorf("hot card %t: an answer allocates %d objects and %d bytes, want at most %d and %d", isHot,
+					objects, bytes, maxObjects, maxBytes)
 			}
 		})
 	}

@@ -96,6 +96,8 @@ type memory struct {
 	values   []table.SeriesValue
 	keys     []string               // of the entities that rules ask, for each event in turn
 	others   [][]*entities.Expected // by index in keys
+	showings map[comparison]showing
+	shownIn  *rule.Set // the rules that showings are for
 }
 
 var memories = sync.Pool{New: func() any { return new(memory) }}

@@ -90,7 +90,7 @@ func (w *work) addMatches(found []*table.Finding, source string) {
 			return cmp.Compare(a.Score, b.Score)
 		})
 		if reason, ok := ReasonOf(r, source, f.Entity, best.Score, best.Reason); ok {
-			reason.Observed = ObservedValues(parts)
+			reason.Observed = observedValues(parts, w.showingOf)
 			w.addReason(&reason, r.State == rule.Shadow)
 		}
 	}
@@ -100,7 +100,8 @@ func (w *work) addMatches(found []*table.Finding, source string) {
 func (w *work) score(found []*table.Finding) []*table.Finding {
 	found, scores := w.set.ScoreEvent(found)
 	for _, s := range scores {
-		m := assessment.ModelScore{Name: s.Model, Drivers: ObservedValues([]*table.Finding{{Predicates: s.Drivers}})}
+		drivers := observedValues([]*table.Finding{{Predicates: s.Drivers}}, w.showingOf)
+		m := assessment.ModelScore{Name: s.Model, Drivers: drivers}
 		if !math.IsNaN(s.Score) {
 			m.Score = &s.Score
 		}
@@ -111,21 +112,57 @@ func (w *work) score(found []*table.Finding) []*table.Finding {
 
 // ObservedValues returns the comparisons of a match, each once, except those that could reveal personal data. It leaves
 // out the definitions of features that an alert lists beside a comparison.
-func ObservedValues(parts []*table.Finding) (values []assessment.Value) {
+func ObservedValues(parts []*table.Finding) []assessment.Value {
+	return observedValues(parts, showingOf)
+}
+
+func observedValues(parts []*table.Finding, showingOf func(comparison) showing) (values []assessment.Value) {
 	for _, f := range parts {
 		for _, p := range f.Predicates {
-			isNumber := strings.ContainsAny(p.Operator, "<>")
-			isPersonal := rule.ReadsPersonal(cmp.Or(p.Feature, p.Text), isNumber) ||
-				!isNumber && p.Operator != "" && rule.ReadsPersonal(p.Text, false)
-			isDefinition := p.Operator == "" && p.Text == p.Feature
-			v := assessment.Value{Condition: p.Text, Observed: p.Observed, Threshold: p.Threshold,
-				Model: rule.DrivenModel(p.Feature)}
-			if !isPersonal && !isDefinition && !slices.Contains(values, v) {
+			s := showingOf(comparison{p.Text, p.Feature, p.Operator})
+			v := assessment.Value{Condition: p.Text, Observed: p.Observed, Threshold: p.Threshold, Model: s.model}
+			if s.isShown && !slices.Contains(values, v) {
 				values = append(values, v)
 			}
 		}
 	}
 	return values
+}
+
+// comparison is the part of a predicate that comes from its rule.
+type comparison struct{ text, feature, operator string }
+
+// showing says how a reason shows a comparison.
+type showing struct {
+	isShown bool
+	model   string
+}
+
+func showingOf(c comparison) showing {
+	isNumber := strings.ContainsAny(c.operator, "<>")
+	isPersonal := rule.ReadsPersonal(cmp.Or(c.feature, c.text), isNumber) ||
+		!isNumber && c.operator != "" && rule.ReadsPersonal(c.text, false)
+	isDefinition := c.operator == "" && c.text == c.feature
+	return showing{!isPersonal && !isDefinition, rule.DrivenModel(c.feature)}
+}
+
+const maxShowings = 1024
+
+// showingOf remembers the results for the requests of a burst. They take several regular expressions, and all those
+// answers have the same matches. Other answers rarely have any.
+func (w *work) showingOf(c comparison) showing {
+	if len(w.hot) == 0 {
+		return showingOf(c)
+	}
+	if w.shownIn != w.set || len(w.showings) >= maxShowings {
+		w.shownIn, w.showings = w.set, map[comparison]showing{}
+	}
+	s, isKnown := w.showings[c]
+	if !isKnown {
+		s = showingOf(c)
+		w.showings[c] = s
+	}
+	return s
 }
 
 // addReason adds a reason. If the result has one for the same rule or list and entity, it keeps the stronger.
