@@ -22,6 +22,17 @@ func (s *Shop) judge(before Segments, a *arrival, settled int32) (matches []Matc
 	}
 	minutes, renewed := s.changes(before, a)
 
+	// While the segments stay as they are, a revision changes the finding of no other event in its minute.
+	var only map[eventID]bool
+	if len(minutes) == 0 && len(a.revised) > 0 {
+		only = eventsIn(s.tail[a.offset:])
+	}
+	for minute := range a.revised {
+		if len(before.covering(minute))+len(s.segments.covering(minute)) > 0 {
+			minutes[minute] = true
+		}
+	}
+
 	// All other attempts of the record are new, so they have no findings yet.
 	eachEncoded(s.tail[a.offset:], func(_ int, encoded []byte, minute int32) {
 		if minutes[minute] || minute < settled || len(s.segments.covering(minute)) == 0 {
@@ -38,7 +49,7 @@ func (s *Shop) judge(before Segments, a *arrival, settled int32) (matches []Matc
 	if len(minutes) == 0 {
 		return matches
 	}
-	return append(matches, s.judgeAgain(s.read(minutes, a.offset), before, renewed)...)
+	return append(matches, s.judgeAgain(s.read(minutes, a.offset, only), before, renewed)...)
 }
 
 // matchAttempt returns the surge of an observation that a rule asks about, or nil. The observation may be nil.
@@ -50,7 +61,7 @@ func (all Segments) matchAttempt(o *table.Observation) *Segment {
 	return all.Match(o.AtMs, &p.Traits)
 }
 
-// changes returns the open minutes whose attempts must be judged again, and the segments whose explanation is new.
+// changes returns the open minutes in which segments have changed, and the segments whose explanation is new.
 func (s *Shop) changes(before Segments, a *arrival) (minutes map[int32]bool, renewed map[*Segment]bool) {
 	minutes, renewed = map[int32]bool{}, map[*Segment]bool{}
 	add := func(from, to int32) {
@@ -76,11 +87,6 @@ func (s *Shop) changes(before Segments, a *arrival) (minutes map[int32]bool, ren
 		if k < 0 || a.touches(now.from, now.opened) {
 			add(now.from, now.until())
 			renewed[now] = true
-		}
-	}
-	for minute := range a.revised {
-		if len(before.covering(minute))+len(s.segments.covering(minute)) > 0 {
-			minutes[minute] = true
 		}
 	}
 	return minutes, renewed

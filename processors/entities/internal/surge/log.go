@@ -98,6 +98,18 @@ type eventID struct {
 	hash uint64
 }
 
+func idOf(encoded []byte) eventID {
+	atMs, hash := table.ObservationKey(encoded)
+	return eventID{atMs, hash}
+}
+
+// eventsIn returns the events of a sequence of observations.
+func eventsIn(b []byte) map[eventID]bool {
+	ids := map[eventID]bool{}
+	eachEncoded(b, func(_ int, encoded []byte, _ int32) { ids[idOf(encoded)] = true })
+	return ids
+}
+
 // eachLogged calls fn for the observations of some open minutes, in their order of arrival. Those in the tail from the
 // given offset on are fresh, which means that the current step has brought them.
 func (s *Shop) eachLogged(minutes map[int32]bool, freshFrom int, fn func(encoded []byte, isFresh bool)) {
@@ -118,10 +130,15 @@ func (s *Shop) eachLogged(minutes map[int32]bool, freshFrom int, fn func(encoded
 	collect(s.tail, freshFrom)
 }
 
-// read returns the events of some open minutes, sorted by time. See eachLogged for freshFrom.
-func (s *Shop) read(minutes map[int32]bool, freshFrom int) []*logged {
+// read returns the events of some open minutes, sorted by time. See eachLogged for freshFrom. Unless the last
+// argument is nil, it decodes and returns only those events.
+func (s *Shop) read(minutes map[int32]bool, freshFrom int, only map[eventID]bool) []*logged {
 	events := map[eventID]*logged{}
-	s.eachLogged(minutes, freshFrom, func(encoded []byte, isFresh bool) { s.revise(events, encoded, isFresh) })
+	s.eachLogged(minutes, freshFrom, func(encoded []byte, isFresh bool) {
+		if only == nil || only[idOf(encoded)] {
+			s.revise(events, encoded, isFresh)
+		}
+	})
 
 	var list []*logged
 	for _, id := range slices.SortedFunc(maps.Keys(events), func(a, b eventID) int {

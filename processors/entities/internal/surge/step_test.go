@@ -283,3 +283,33 @@ func TestRevisionsReadABusyMinuteOnlyOnce(t *testing.T) {
 		}
 	}
 }
+
+func TestARevisionInASurgeDecodesOnlyItsOwnEvent(t *testing.T) {
+	w := newTrade(t, 1)
+	w.attack(2000, 50*time.Millisecond, 0, sticker)
+	w.fill(300, incident.Add(time.Minute))
+	d := newDetector(t)
+	d.step(0, w.observations...)
+
+	// The last match is a minute after the one in which the surge was found.
+	var o table.Observation
+	for i := len(w.observations) - 1; d.findings[o.ID] == ""; i-- {
+		if _, err := o.Parse(w.observations[i]); err != nil || i == 0 {
+			t.Fatalf("no attempt matches (%v)", err)
+		}
+	}
+	want := maps.Clone(d.findings)
+	o.Flags |= table.FlagAgain
+	n := testing.AllocsPerRun(3, func() { d.step(0, o.Append(nil)) })
+	t.Log(n, "allocations")
+	if n > 1500 {
+		t.Error("that is more than one for each event of the minute")
+	}
+
+	o.Flags |= table.FlagUndone
+	d.step(0, o.Append(nil))
+	delete(want, o.ID)
+	if !maps.Equal(d.findings, want) {
+		t.Errorf("%d attempts match after one was undone, want %d", len(d.findings), len(want))
+	}
+}
