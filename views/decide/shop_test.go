@@ -67,7 +67,7 @@ func stoppedByRule(answers []answered, orders map[string]assessment.Action) map[
 	return counts
 }
 
-// The variable WEIR_DECIDE_ORDERS sets the size of the shop. docs/performance.md has the figures for 30,000.
+// The variable WEIR_DECIDE_ORDERS sets the size of the shop. The manual has the figures for 30,000.
 func TestAnswersAgreeWithTheStream(t *testing.T) {
 	tier.Sequential(t)
 	size, err := strconv.Atoi(cmp.Or(os.Getenv("WEIR_DECIDE_ORDERS"), "1500"))

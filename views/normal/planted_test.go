@@ -119,7 +119,7 @@ func runPlanted(t *testing.T, seed uint64) *shop {
 	return s
 }
 
-// TestPlantedIncidents produces the figures in docs/performance.md. Every incident beyond the first for a planted fault
+// TestPlantedIncidents produces the manual's figures on incidents. Every incident beyond the first for a planted fault
 // counts as another one, even if it is about the same fault. If WEIR_BINARY is set, the events go to that binary.
 func TestPlantedIncidents(t *testing.T) {
 	tier.Quality(t)
