@@ -74,8 +74,7 @@ const (
 // LevelDB's block cache.
 const idle = 512 << 10
 
-// ReturnMemory periodically returns unused heap memory to the OS, until ctx ends. It also releases the binary's pages
-// when the start or another burst is over, and while the process is idle.
+// ReturnMemory periodically returns unused heap memory to the OS, until ctx ends.
 func (t Tuner) ReturnMemory(ctx context.Context) error {
 	now := []metrics.Sample{{Name: "/memory/classes/heap/objects:bytes"}, {Name: "/memory/classes/heap/unused:bytes"},
 		{Name: "/memory/classes/heap/free:bytes"}, {Name: "/gc/heap/live:bytes"}, {Name: "/gc/heap/allocs:bytes"}}
@@ -96,24 +95,17 @@ func (t Tuner) ReturnMemory(ctx context.Context) error {
 			perSecond := (now[4].Value.Uint64() - allocated) / uint64(leftoverEvery/time.Second)
 			allocated = now[4].Value.Uint64()
 			inBurst = perSecond > calm
-			waited := at.Sub(returned)
-			isIdle, hasCalmed := perSecond < idle && waited >= idleEvery, wasInBurst && !inBurst
-			switch {
-			case isIdle:
+			switch waited := at.Sub(returned); {
+			case perSecond < idle && waited >= idleEvery:
 				engine.ForgetBlocks()
 				allowance = 0
-			case hasCalmed || waited >= littleEvery:
+			case wasInBurst && !inBurst || waited >= littleEvery:
 				allowance = little
 			}
 			allowance += 2 * uint64(checkouts.allowed(t.Checkouts(), at))
 			if heapSize > now[3].Value.Uint64()+allowance && !engine.InBulk() {
 				debug.FreeOSMemory()
 				returned = at
-			}
-			if hasCalmed || isIdle && returned.Equal(at) {
-				if err := releaseBinary(); err != nil {
-					t.Logger.Debug("cannot release the binary's unused pages", "error", err)
-				}
 			}
 		}
 	}
