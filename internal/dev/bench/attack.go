@@ -21,8 +21,8 @@ const (
 	singleOrders         = 10
 )
 
-// Attack is what guests' orders with one declined card each cost `weir up`. In a ring, they share a device and an IP
-// address.
+// Attack is what guests' orders with one payment each cost `weir up`. In a ring, they share a device and an IP address,
+// and their cards are declined. Unrelated guests pay, because so many declines would be a surge, and so an attack too.
 type Attack struct {
 	Orders         int
 	CPU            time.Duration // of the whole process, until facts, cases and risk statuses were complete
@@ -122,11 +122,13 @@ func RunGrowth(ctx context.Context, o Options) (g Growth, err error) {
 	return g, err
 }
 
-// sendOrder sends a guest's order of 1.00 with its declined payment, and returns the order's id.
+// sendOrder sends a guest's order of 1.00 with its payment, and returns the order's id.
 func (a *attacker) sendOrder(ctx context.Context) string {
 	id, device, ip := fmt.Sprint("guest-", a.orders), "bot", "198.51.100.7"
+	outcome := `"type":"payment.failed","decline_code":"incorrect_cvc"`
 	if !a.isRing {
 		device, ip = "device-"+id, fmt.Sprintf("2001:db9:%x:%x::1", a.orders>>16, a.orders&0xffff)
+		outcome = `"type":"payment.captured"`
 	}
 	a.orders++
 	both := fmt.Sprintf(`"order_id":%q,"time":%d,"currency":"EUR","client":{"device_id":%q,"ip":%q}`, id,
@@ -134,8 +136,8 @@ func (a *attacker) sendOrder(ctx context.Context) string {
 	a.send(ctx, record{stream: streams["orders"], key: id, value: fmt.Sprintf(
 		`{"id":"%[1]s-1","type":"order.created",%[2]s,"email":"%[1]s@example.com","total":"1.00"}`, id, both)})
 	a.send(ctx, record{stream: streams["payments"], key: id, value: fmt.Sprintf(
-		`{"id":"%[1]s-2","type":"payment.failed",%[2]s,"payment_id":"p-%[1]s","amount":"1.00","method":"card",`+
-			`"decline_code":"incorrect_cvc","card":{"fingerprint":"card-%[1]s"}}`, id, both)})
+		`{"id":"%[1]s-2",%[3]s,%[2]s,"payment_id":"p-%[1]s","amount":"1.00","method":"card",`+
+			`"card":{"fingerprint":"card-%[1]s"}}`, id, both, outcome)})
 	return id
 }
 
