@@ -6,7 +6,7 @@ import (
 	"github.com/syndtr/goleveldb/leveldb"
 )
 
-// writeBatches lets the views' writes to LevelDB share their memory. A backlog would otherwise allocate each row once
+// writeBatches lets the writes of views and thrifty groups share their memory. A backlog would otherwise allocate each row once
 // more, and a quiet process keeps nothing, because collections empty the pool.
 var writeBatches sync.Pool
 

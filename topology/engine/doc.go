@@ -73,6 +73,7 @@
 //	store.go           a storage.Storage that layers uncommitted rows over LevelDB
 //	rows.go            in-memory rows, indexed by key and kept in insertion order
 //	flush.go           writes committed rows to LevelDB
+//	batchpool.go       reuses the memory of such writes
 //	patching.go        writes only the changes of large rows to the changelog
 //	patch.go           computes and applies those patches
 //	wholerows.go       puts patched rows together for the changelog's readers
@@ -95,7 +96,6 @@
 //
 //	view.go            options for a goka.View
 //	viewstore.go       a view's storage, which exposes only whole transactions
-//	batchpool.go       reuses the memory of its writes
 //	page.go            reads ranges of rows and keys
 //	lent.go            lets a view read the rows of a group in the same process
 //	answer.go          lets a view in another process read them

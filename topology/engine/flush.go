@@ -108,8 +108,8 @@ func (s *Store) flush() error {
 		if offset >= 0 {
 			w.ahead = strconv.AppendInt(nil, offset, 10)
 		}
-		if s.rt.cfg.Thrifty { // beyond 3,000 entries, growing a batch takes quadratic time
-			w.batch = *leveldb.MakeBatch(min(2*s.flushing.bytes(), thriftyPiece) + keptBatchBytes)
+		if s.rt.cfg.Thrifty {
+			w.batch = *takeBatch(0, min(2*s.flushing.bytes(), thriftyPiece)+keptBatchBytes)
 		} else if w.ahead != nil {
 			w.putAhead(&w.batch)
 		}
@@ -246,6 +246,7 @@ func newRowWriters() chan *rowWriter {
 // none behind, and none at all where the next write is minutes away.
 func (rt *Runtime) giveBack(w *rowWriter) {
 	if rt.cfg.Thrifty {
+		returnBatch(new(w.batch)) // a copy, so that the pool doesn't keep the writer's rows
 		rt.writers <- new(rowWriter)
 		return
 	}
