@@ -83,9 +83,7 @@ func (s *Service) assessInTime(set *rule.Set, req *decide.Request) finding {
 }
 
 // await returns the finding of a request that began at the given time, or nil if it is too late.
-//
-// An assessment that is late but isn't waiting for a row only lacks a core. The fallback would take nearly as much CPU,
-// and add to the overload. So such an assessment gets half the timeout more.
+// An assessment that is slow but isn't waiting for a row lacks a core, so other work is asked to give way.
 func (s *Service) await(done <-chan *finding, tables *stoppable, began time.Time) *finding {
 	const lateShare = 5 // other work gives way once an answer has taken a fifth of the timeout without waiting for a row
 	timer := time.NewTimer(s.c.Timeout/lateShare - time.Since(began))
@@ -106,10 +104,6 @@ func (s *Service) await(done <-chan *finding, tables *stoppable, began time.Time
 	}
 
 	timer.Reset(s.c.Timeout - time.Since(began))
-	if f := wait(); f != nil || tables.isReading.Load() {
-		return f
-	}
-	timer.Reset(s.c.Timeout / 2)
 	return wait()
 }
 

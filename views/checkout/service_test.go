@@ -251,8 +251,9 @@ func TestFallbackIsNeverWeakerThanWhatWasFound(t *testing.T) {
 	}
 }
 
-func TestAnAnswerThatOnlyLacksCPUStaysExactAndHoldsReportsBack(t *testing.T) {
-	for stall, want := range map[time.Duration]string{70 * time.Millisecond: "", time.Hour: assessment.FallbackTimeout} {
+func TestAnAnswerThatLacksCPUHoldsReportsBackAndKeepsItsTimeout(t *testing.T) {
+	fallbacks := map[time.Duration]string{40 * time.Millisecond: "", 60 * time.Millisecond: assessment.FallbackTimeout}
+	for stall, want := range fallbacks {
 		tier.Bubble(t, func(t *testing.T) {
 			rush.Checkouts = rush.Rush{}
 			var hasStalled atomic.Bool
@@ -266,7 +267,7 @@ func TestAnAnswerThatOnlyLacksCPUStaysExactAndHoldsReportsBack(t *testing.T) {
 				}
 			})
 			got := ask(t, s, Request{Body: attempt("o1", "f1", "1.00")})
-			if got.Fallback != want || got.TookUS > 75_000 {
+			if got.Fallback != want || got.TookUS > 50_000 {
 				t.Errorf("after a stall of %v: got %+v", stall, got)
 			}
 
