@@ -48,6 +48,7 @@ func TestFoldedFeaturesAreWithinAStep(t *testing.T) {
 			at := int64(1_000_000)
 			for n := range 70 {
 				at += rapid.Int64Range(1, 2000).Draw(t, "after")
+				at = max(at, 1_000_000+int64(n-50)*second) // with only short gaps, nothing would get old enough to fold
 				back := int64(0)
 				if rapid.IntRange(0, 9).Draw(t, "late") == 0 {
 					back = rapid.Int64Range(0, 4000).Draw(t, "by")
