@@ -8,10 +8,10 @@ import (
 
 // Why a monitor can't open an incident, or can't notify anybody of it.
 const (
-	waitsForEvents = "No events are arriving, so it isn't tested."
+	waitsForEvents = "No events are arriving, so this monitor isn't tested."
 	waitsForFeed   = "There is no live feed yet, so it tests only the end of the import, and notifies nobody."
-	waitsForImport = "weir is still counting an import, so it isn't tested."
-	waitsForUndo   = "An import is being undone, so it isn't tested until two minutes after that."
+	waitsForImport = "weir is still counting an import, so this monitor isn't tested."
+	waitsForUndo   = "An import is being undone, so this monitor isn't tested until two minutes after that."
 )
 
 // whyWaiting returns why a monitor with this reading is waiting, or "" if it isn't. A reading is too early if its
