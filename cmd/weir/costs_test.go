@@ -63,6 +63,8 @@ func TestAnImportStaysCheap(t *testing.T) {
 	checkCosts(t, im.Counts, bench.Counts{AllocatedBytes: 25_000, DecodedRows: 2.1, WrittenBytes: 1100})
 }
 
+// Most of these rows are metrics, which are read and written once per commit. So the counts are highest on a fast
+// machine, which commits ten times a second. Judge a change by its counts there.
 func TestALiveStreamStaysCheap(t *testing.T) {
 	tier.Slow(t)
 	longForm(t)

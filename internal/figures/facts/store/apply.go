@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/cespare/xxhash/v2"
+	"github.com/klauspost/compress/s2"
 
 	"weir/internal/figures/facts"
 )
@@ -74,7 +75,7 @@ func (e *edit) storePlaced() {
 		if i, ok := locate(e.segments, p); ok && e.segments[i].isOverlay() {
 			g := e.segments[i]
 			if data := g.overlay[p.Serial-g.From]; data != nil {
-				e.batch[p.key(overlayPrefix)] = data
+				e.batch[p.key(overlayPrefix)] = s2.Encode(nil, data) // LevelDB's journal isn't compressed
 			}
 		}
 	}

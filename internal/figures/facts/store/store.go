@@ -15,6 +15,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/klauspost/compress/s2"
+
 	"weir/internal/figures/facts"
 	"weir/topology/engine"
 )
@@ -30,7 +32,7 @@ const (
 	formatKey       = "f"
 	lastIDKey       = "l" // see directoryCache
 	markPrefix      = "m" // first place and segment → markPage
-	overlayPrefix   = "o" // place → encoded fact
+	overlayPrefix   = "o" // place → encoded fact, compressed
 	runPrefix       = "r" // sequence → run of the index
 	segmentPrefix   = "s" // first place → segment
 )
@@ -172,8 +174,11 @@ func (e *edit) load() error {
 		return ok
 	})
 	each(overlayPrefix, func(key, value []byte) bool {
-		e.setOverlay(placeOf(key), bytes.Clone(value))
-		return true
+		data, err := s2.Decode(nil, value)
+		if err == nil {
+			e.setOverlay(placeOf(key), data)
+		}
+		return err == nil
 	})
 	each(markPrefix, e.loadMarks)
 	each(runPrefix, e.loadRun)
