@@ -5,8 +5,8 @@
 //	plan.go        the calculation
 package capacity
 
-// These were measured on the machines described in docs/performance.md. `weir bench --config scale` measures the CPU
-// costs again.
+// These were measured on the machines described in docs/reference/performance.md. `weir bench --config scale` measures
+// the CPU costs again.
 const (
 	// These are the CPU times per event of a shop's live stream, in µs. The instances share ProcessMicros, and the
 	// sinks for ClickHouse share SinkMicros. Every view server takes ServeMicros, or ThinServeMicros with ClickHouse

@@ -139,7 +139,7 @@ func TestImpossibleLoadsAreRefused(t *testing.T) {
 }
 
 func TestConstantsMatchTheManual(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/performance.md")
+	page, err := os.ReadFile("../../../docs/reference/performance.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -158,7 +158,7 @@ func TestConstantsMatchTheManual(t *testing.T) {
 		"tables | 74 µs":  math.Round(100*74.0/FillMicros) == 100*RemoteCopyShare,
 	} {
 		if !constant || !strings.Contains(string(page), figure) {
-			t.Errorf("%q isn't both in docs/performance.md and in constants.go", figure)
+			t.Errorf("%q isn't both in docs/reference/performance.md and in constants.go", figure)
 		}
 	}
 }
