@@ -6,8 +6,8 @@ import (
 	"github.com/syndtr/goleveldb/leveldb"
 )
 
-// writeBatches lets the writes of views and thrifty groups share their memory. A backlog would otherwise allocate each row once
-// more, and a quiet process keeps nothing, because collections empty the pool.
+// writeBatches lets the writes of views and thrifty groups share their memory. A backlog would otherwise allocate
+// each row once more. A quiet process keeps nothing, because collections empty the pool.
 var writeBatches sync.Pool
 
 // takeBatch returns an empty batch with room for a number of rows, whose keys and values have the given size in all.

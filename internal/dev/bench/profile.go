@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// noProfile stands in for a profile that was never started.
+// noProfile saves nothing, for a profile that was never started.
 func noProfile() error { return nil }
 
 // profile starts a CPU profile of the child as soon as it listens. The returned function ends the profile, and writes

@@ -22,7 +22,8 @@ func (g *guess) required() {
 	if g.stream == "account" || g.stream == "inventory" {
 		return
 	}
-	if c, sure = g.orderID(); c != nil {
+	c, sure = g.orderID()
+	if c != nil {
 		g.take("order_id", c, sure)
 		g.completeOrderID()
 	}

@@ -178,7 +178,7 @@ func (s *Shop) revise(events map[eventID]*logged, encoded []byte, isFresh bool) 
 	}
 }
 
-// minuteEntries is what the log says about each payment of one minute.
+// minuteEntries has the latest entry of each payment in one minute of the log.
 type minuteEntries map[eventID]entry
 
 // put applies the next observation of an event.
