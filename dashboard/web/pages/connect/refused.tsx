@@ -3,7 +3,7 @@ import type * as api from 'weir/api'
 import { query, useLive } from '../../api.js'
 import { h } from '../../html.js'
 import { plural } from '../../say.js'
-import { changes, isBusy, replay } from '../pipeline/letters/actions.js'
+import { changes, isBusy, replay } from '../../ui/letteractions.js'
 
 /** Renders a list item if the topics have dead letters. The server can replay them once it runs with the mapping. */
 export function ReplayStep({ topics }: { topics: string[] }) {

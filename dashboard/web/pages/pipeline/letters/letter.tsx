@@ -10,7 +10,7 @@ import { tell } from '../../../notice.js'
 import { Asked, Dialog, sentenceOf } from '../../../parts.js'
 import { to } from '../../../router.js'
 import { hasRole } from '../../../session.js'
-import { act, changes, dismiss, isBusy, letterPath, replay, restore } from './actions.js'
+import { act, changes, dismiss, isBusy, letterPath, replay, restore } from '../../../ui/letteractions.js'
 import { compact, detailOf, fateOf, indented, placeOf, reasonWord, textOf, timeOf, withoutCode } from './words.js'
 
 interface Props {

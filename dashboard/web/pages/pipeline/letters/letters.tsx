@@ -8,7 +8,7 @@ import { Asked, Panel, State } from '../../../parts.js'
 import { route, set } from '../../../router.js'
 import { plural } from '../../../say.js'
 import { hasRole } from '../../../session.js'
-import { changes, dismiss, isBusy, replay } from './actions.js'
+import { changes, dismiss, isBusy, replay } from '../../../ui/letteractions.js'
 import { LetterDialog } from './letter.js'
 import { detailOf, fateOf, placeOf, reasonWord, timeOf } from './words.js'
 

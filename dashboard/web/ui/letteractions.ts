@@ -1,10 +1,10 @@
 // Replays and dismisses dead letters in the user's name, and reports the result in a notice.
 import { signal } from '@preact/signals'
 import type * as api from 'weir/api'
-import { ask } from '../../../api.js'
-import { number } from '../../../format.js'
-import { tell, who } from '../../../notice.js'
-import { sentenceOf } from '../../../parts.js'
+import { ask } from '../api.js'
+import { number } from '../format.js'
+import { tell, who } from '../notice.js'
+import { sentenceOf } from '../parts.js'
 
 /** Rises after each change, so that the lists reload at once. */
 export const changes = signal(0)
