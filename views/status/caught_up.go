@@ -29,6 +29,16 @@ func (s *Source) Follow(ctx context.Context) error {
 	return nil
 }
 
+// withFraction moves a time on a whole second back by a millisecond. Periodic checks run on whole seconds, JSON leaves
+// out a fraction of zero, and as text, 12:00:04Z sorts after 12:00:04.5Z. A script that compares caught_up_at in that
+// way would stop waiting too early.
+func withFraction(t time.Time) time.Time {
+	if t.UnixMilli()%1000 == 0 {
+		return t.Add(-time.Millisecond)
+	}
+	return t
+}
+
 // updateViews gives each view its table's end offsets, the number of records waiting upstream, and the time up to which
 // it includes every event.
 func (s *Source) updateViews(sample *flow.Sample, groups []groupView) {

@@ -234,7 +234,7 @@ func (s *Source) sample(ctx context.Context, groups []groupView) (*asked, error)
 	for _, r := range s.Receivers {
 		names = append(names, s.webhookGroup(r))
 	}
-	askedAt := s.Now()
+	askedAt := withFraction(s.Now())
 	lags, err := s.Admin.Lag(ctx, names...)
 	if err != nil {
 		return nil, fmt.Errorf("fetching consumer group lag: %w", err)

@@ -3,6 +3,7 @@ package lifetest
 import (
 	"net/http"
 	"os"
+	"regexp"
 	"runtime"
 	"strconv"
 	"strings"
@@ -37,7 +38,16 @@ func (l *life) expectQuiet(string) {
 			l.Errorf("%.1f %s in a minute without events; want more than none, and at most %.0f", got, what, limit)
 		}
 	}
+
+	// Loops tick on whole seconds, but scripts compare this time as text, which needs its fraction.
+	page, err := l.weir.request(http.MethodGet, "/v1/alerts?limit=1", nil, nil)
+	must(l.T, err)
+	if !caughtUpWithFraction.Match(page) {
+		l.Errorf("caught_up_at has no fraction of a second: %s", page)
+	}
 }
+
+var caughtUpWithFraction = regexp.MustCompile(`"caught_up_at":"[^"]+\.\d+Z"`)
 
 // commits returns the number of all groups' commits so far.
 func (l *life) commits() (total float64) {
