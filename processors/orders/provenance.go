@@ -141,21 +141,11 @@ func addToJournal(p *table.Provenance, arrived *table.Received) {
 	}), arrived)
 }
 
-// journalImports returns the imports that have events in the journal, oldest first.
-func journalImports(p *table.Provenance) (ids []string) {
-	for _, r := range p.GetJournal() {
-		if r.ImportId != "" && !slices.Contains(ids, r.ImportId) {
-			ids = append(ids, r.ImportId)
-		}
-	}
-	return ids
-}
-
 // limitJournal moves events to the base if the journal is too long. It moves all of them if the row has just given an
 // order to the archive, because a replay would bring that order back.
 func limitJournal(row *table.Order, p *table.Provenance, in *Input, hasArchived bool) {
 	n, base := 0, []byte(nil)
-	if ids := journalImports(p); hasArchived || row.SizeVT()+p.SizeVT() > maxTrackedBytes {
+	if ids := p.AppendJournalImports(nil); hasArchived || row.SizeVT()+p.SizeVT() > maxTrackedBytes {
 		n = len(p.Journal)
 	} else if len(ids) > maxJournalImports {
 		n = slices.IndexFunc(p.Journal, func(r *table.Received) bool { return r.ImportId == ids[1] })
@@ -273,7 +263,7 @@ func UndoableAfter(row *table.Order) Undoable {
 	switch {
 	case 3*own+cmp.Or(journal, own) > maxTrackedBytes:
 		return NoImport
-	case len(journalImports(row.Provenance)) >= maxJournalImports:
+	case len(row.Provenance.AppendJournalImports(nil)) >= maxJournalImports:
 		return NewerImports
 	}
 	return AllImports

@@ -14,7 +14,7 @@ import (
 // hasImport reports whether a row has events of an import.
 func hasImport(row *table.Order, id string) bool {
 	p := row.GetProvenance()
-	return slices.Contains(p.GetImports(), id) || slices.Contains(journalImports(p), id)
+	return slices.Contains(p.GetImports(), id) || slices.Contains(p.AppendJournalImports(nil), id)
 }
 
 // Without returns a row as it would be after undoing some imports, or nil if no order would be left. It doesn't change

@@ -182,7 +182,7 @@ func importBehind(row *table.Order, e *table.Entry) string {
 	hasEntry := func(o *table.Order) bool {
 		return slices.ContainsFunc(o.Entries, func(other *table.Entry) bool { return other.EventId == e.EventId })
 	}
-	for _, id := range slices.Concat(row.Provenance.GetImports(), journalImports(row.Provenance)) {
+	for _, id := range row.Provenance.AppendJournalImports(slices.Clone(row.Provenance.GetImports())) {
 		if rest, err := Without(row, id); err == nil && (rest == nil || !slices.ContainsFunc(ordersOf(rest), hasEntry)) {
 			return id
 		}

@@ -299,7 +299,7 @@ func deletes(row *table.Order, deletion *table.Entry) bool {
 		return isEmptied(row)
 	}
 	// An import also deletes the refunds that an earlier one had without an id, and so without an order.
-	isPlaced := row.Created || strings.HasPrefix(deletion.EventId, "import:")
+	isPlaced := row.Created || isFromExport(deletion)
 	return isPlaced && isAbout(row, deletion) && !isActiveAfter(row, deletion)
 }
 
@@ -315,7 +315,7 @@ func isAbout(row *table.Order, e *table.Entry) bool {
 // export without internal ids is taken to have both the same.
 func isOfOtherOrder(row *table.Order, deletion *table.Entry) bool {
 	prefix := provider.DeletedPrefix(deletion.EventId)
-	if prefix == "" || strings.HasPrefix(row.Creation().GetEventId(), "import:") {
+	if prefix == "" || isFromExport(row.Creation()) {
 		return false
 	}
 	return !slices.ContainsFunc(row.Entries, func(e *table.Entry) bool { return e.EventId == prefix+"created" })

@@ -81,8 +81,11 @@ func isOutcome(e *table.Entry) bool {
 // isExportedCardPayment reports whether a summary comes from an export's row with a card. Unlike a live summary, it is
 // the payment's only event. A backtest doesn't mark its tables as imported, so this also checks the event id.
 func isExportedCardPayment(e *table.Entry) bool {
-	return e.Card.GetFingerprint() != "" && (e.Imported || strings.HasPrefix(e.EventId, "import:"))
+	return e.Card.GetFingerprint() != "" && (e.Imported || isFromExport(e))
 }
+
+// isFromExport reports whether weir has made an event from the rows of a file. The entry may be nil.
+func isFromExport(e *table.Entry) bool { return strings.HasPrefix(e.GetEventId(), "import:") }
 
 // rank orders the reports of a fact. The lowest is the best, and 0 is that of an ordinary event.
 func rank(e *table.Entry) (n int) {

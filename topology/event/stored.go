@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strings"
 	"sync/atomic"
+
+	"weir/topology/internal/glob"
 )
 
 // StoredValue marks products and payment methods for the sources that can't say what they are. Case doesn't matter,
@@ -18,8 +20,8 @@ type StoredValue struct {
 
 // storedMark gives a kind or a method to the texts that fit a pattern.
 type storedMark struct {
-	pieces []string // of the pattern in lower case, split at each "*"
-	value  string
+	pattern string // in lower case
+	value   string
 }
 
 type storedMarks struct{ products, methods []storedMark }
@@ -44,8 +46,7 @@ func DeclareStoredValue(v StoredValue) error {
 			if strings.Trim(pattern, "* ") == "" {
 				return fmt.Errorf("%s: %q needs some text besides * (example: GIFT-*)", list.key, pattern)
 			}
-			pieces := strings.Split(strings.ToLower(strings.TrimSpace(pattern)), "*")
-			*list.into = append(*list.into, storedMark{pieces, list.value})
+			*list.into = append(*list.into, storedMark{strings.ToLower(strings.TrimSpace(pattern)), list.value})
 		}
 	}
 
@@ -97,21 +98,9 @@ func markOf(marks []storedMark, text string) string {
 	}
 	text = strings.ToLower(text)
 	for _, m := range marks {
-		if m.fits(text) {
+		if glob.Matches(m.pattern, text) {
 			return m.value
 		}
 	}
 	return ""
-}
-
-func (m storedMark) fits(text string) bool {
-	last := len(m.pieces) - 1
-	if last == 0 {
-		return text == m.pieces[0]
-	}
-	rest, ok := strings.CutPrefix(text, m.pieces[0])
-	for i := 1; ok && i < last; i++ {
-		_, rest, ok = strings.Cut(rest, m.pieces[i])
-	}
-	return ok && strings.HasSuffix(rest, m.pieces[last])
 }

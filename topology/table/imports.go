@@ -72,3 +72,13 @@ func (i *Imports) Withdraw(importID string) {
 func (r *ImportReach) widen(other *ImportReach) {
 	r.ImportedToMs, r.OrderedToMs = max(r.ImportedToMs, other.ImportedToMs), max(r.OrderedToMs, other.OrderedToMs)
 }
+
+// AppendJournalImports appends the imports that have events in the journal, oldest first, unless ids has them already.
+func (p *Provenance) AppendJournalImports(ids []string) []string {
+	for _, r := range p.GetJournal() {
+		if r.ImportId != "" && !slices.Contains(ids, r.ImportId) {
+			ids = append(ids, r.ImportId)
+		}
+	}
+	return ids
+}

@@ -23,7 +23,9 @@
 //	match.go          compares an order of the files with its stored row; pure
 //	json.go           decides whether a JSON file has events, a provider's objects or a table
 //	outlook.go        what an import would change
-//	overlap.go        the orders of earlier imports that it replaces, where ids can't match them
+//	coverage.go       the times, ids and amounts of the files' orders, in a compact form
+//	overlap.go        asks about the orders of earlier imports that ids can't match
+//	deletions.go      the orders that an import may replace, and the events that delete and restore them
 //	months.go         Orders and Sales by month, and how events change them; pure
 //	forecast.go       what weir will show for the import's days, and the comparison with what it then shows
 //	record.go         the record of an import, and the list of them

@@ -108,7 +108,7 @@ func (l *lookout) foresee(ctx context.Context, past *past, undone monthly) error
 }
 
 // addChanges corrects figures that count all orders of the files as new. It takes out those that weir has, and asks
-// weir what their events and the import's marks change.
+// weir what their events and the import's deletions change.
 func (l *lookout) addChanges(ctx context.Context, figures monthly) error {
 	request, bytes := changesRequest{Days: l.forecast.days, Without: l.plan.gone()}, 0
 	flush := func() error {
@@ -131,7 +131,7 @@ func (l *lookout) addChanges(ctx context.Context, figures monthly) error {
 		return flush()
 	}
 	restored := map[string]json.RawMessage{}
-	for _, m := range l.plan.marks {
+	for _, m := range l.plan.deletions {
 		e := m.event(l.plan.record.ID, time.Now())
 		if m.isRestore {
 			restored[m.orderID] = e
@@ -165,8 +165,7 @@ func (l *lookout) addChanges(ctx context.Context, figures monthly) error {
 // awaitFigures returns the Orders and Sales that weir shows for some days, once they have everything that was sent
 // before a time, or are as expected. It returns nil if weir can't answer, or stops making progress.
 func awaitFigures(ctx context.Context, to Destination, days period, since time.Time, expected monthly) monthly {
-	var lag int64
-	for moved := time.Now(); time.Since(moved) < stalledFor; {
+	for watch := newStallWatch(); ; {
 		figures, meta := readFigures(ctx, to, days)
 		if figures == nil {
 			return nil
@@ -176,15 +175,10 @@ func awaitFigures(ctx context.Context, to Destination, days period, since time.T
 		if isCurrent || expected != nil && differingMonths(expected, figures) == nil {
 			return figures
 		}
-		if meta.LagRecords < lag {
-			moved = time.Now()
-		}
-		lag = meta.LagRecords
-		if !retry.Pause(ctx, pollEvery) {
-			break
+		if watch.isStalled(meta.LagRecords) || !retry.Pause(ctx, pollEvery) {
+			return nil
 		}
 	}
-	return nil
 }
 
 // readFigures asks the stored orders, as the dashboard does, and also returns how fresh their first answer is. The
@@ -238,8 +232,12 @@ func (im *importing) checkOutcome(ctx context.Context, since time.Time, hasCompa
 	}
 	r.Months = f.months()
 	if f.counted == nil {
-		r.Notes = append(r.Notes, "the dashboard's Orders and Sales weren't compared with the files, because weir's "+
-			"stored orders are behind")
+		const text = "the dashboard's Orders and Sales weren't compared with the files, because weir's stored orders " +
+			"are behind"
+		r.Notes = append(r.Notes, text)
+		if record.Check.IsMatch() {
+			im.uncheck(text + "; run the import again")
+		}
 		return ctx.Err()
 	}
 	const text = "weir shows other Orders or Sales for these days than it expected"
@@ -248,7 +246,7 @@ func (im *importing) checkOutcome(ctx context.Context, since time.Time, hasCompa
 	case differing == nil:
 	case hasCompany || since.Before(f.days.To.Add(day)):
 		r.Notes = append(r.Notes, text+", because other events for them may have arrived during the import")
-	case record.Check == nil && len(im.plan.marks) == 0: // a known export, whose payments may find other orders
+	case record.Check == nil && len(im.plan.deletions) == 0: // a known export, whose payments may find other orders
 		r.Notes = append(r.Notes, text+", although it has the files' orders")
 	default:
 		for _, m := range differing {
@@ -256,11 +254,16 @@ func (im *importing) checkOutcome(ctx context.Context, since time.Time, hasCompa
 				"import if it is wrong", fmt.Sprintf("%s has %s instead of %s", m.Month, m.Counted, m.After))
 		}
 		if record.Check != nil {
-			record.Check = &Check{State: checkSkipped, Text: text, From: record.Check.From, To: record.Check.To,
-				Groups: im.groups}
+			im.uncheck(text)
 		}
 	}
 	return nil
+}
+
+// uncheck records that the import is unchecked, and why.
+func (im *importing) uncheck(why string) {
+	was := im.plan.record.Check
+	im.plan.record.Check = &Check{State: checkSkipped, Text: why, From: was.From, To: was.To, Groups: im.groups}
 }
 
 // String returns the figures as part of a sentence.

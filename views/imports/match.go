@@ -70,12 +70,12 @@ type Match struct {
 	OrderID string `json:"order_id"`
 	Finding string `json:"finding" enum:"new,unchanged,total,far_total,money,step,time,other_order,other_currency,retimed_payment" doc:"the first difference; the last three would make figures wrong"`
 
-	At       time.Time `json:"at,omitzero" required:"false" doc:"when weir's order was placed"`
-	Currency string    `json:"currency,omitempty"`
-	Ordered  int64     `json:"ordered"`
-	Imports  []string  `json:"imports,omitempty" doc:"the imports that have reported it"`
-	Undoable string    `json:"undoable,omitempty" enum:"newer,none" doc:"if not all, which imports of it could be undone after one more"`
-	Mark     *LastMark `json:"mark,omitempty" doc:"present if an import has replaced the order, now or earlier"`
+	At       time.Time     `json:"at,omitzero" required:"false" doc:"when weir's order was placed"`
+	Currency string        `json:"currency,omitempty"`
+	Ordered  int64         `json:"ordered"`
+	Imports  []string      `json:"imports,omitempty" doc:"the imports that have reported it"`
+	Undoable string        `json:"undoable,omitempty" enum:"newer,none" doc:"if not all, which imports of it could be undone after one more"`
+	Deletion *LastDeletion `json:"deletion,omitempty" doc:"present if an import has replaced the order, now or earlier"`
 }
 
 // How far apart two reports of one order can be.
@@ -88,7 +88,7 @@ const (
 
 // MatchOf compares an order of the files with the row that has its id.
 func MatchOf(p *Probe, row *table.Order) Match {
-	m := Match{OrderID: p.OrderID, Imports: importsOf(row), Mark: lastMarkOf(row)}
+	m := Match{OrderID: p.OrderID, Imports: importsOf(row), Deletion: lastDeletionOf(row)}
 	o := row
 	for _, earlier := range row.Earlier {
 		if earlier.Created && !p.At.IsZero() && p.distance(earlier) < p.distance(o) {
@@ -99,7 +99,7 @@ func MatchOf(p *Probe, row *table.Order) Match {
 		m.At, m.Currency, m.Ordered = time.UnixMilli(o.CreatedAtMs).UTC(), o.Currency, o.CreatedTotalMinor
 	}
 	change := p.change(o)
-	if m.Mark != nil && m.Mark.Deletes { // it doesn't count until the files restore it
+	if m.Deletion != nil && m.Deletion.Deletes { // it doesn't count until the files restore it
 		change = matchNew
 	}
 	m.Finding = cmp.Or(p.conflict(o, len(m.Imports) > 0), change, matchUnchanged)
@@ -108,13 +108,7 @@ func MatchOf(p *Probe, row *table.Order) Match {
 
 // importsOf returns the imports that have events in a row, oldest first.
 func importsOf(row *table.Order) []string {
-	ids := slices.Clone(row.Provenance.GetImports())
-	for _, r := range row.Provenance.GetJournal() {
-		if r.ImportId != "" && !slices.Contains(ids, r.ImportId) {
-			ids = append(ids, r.ImportId)
-		}
-	}
-	return ids
+	return row.Provenance.AppendJournalImports(slices.Clone(row.Provenance.GetImports()))
 }
 
 func (p *Probe) distance(o *table.Order) time.Duration {

@@ -152,8 +152,8 @@ func (l *lookout) add(ctx context.Context, probes []Probe) error {
 	err := l.match(ctx, probes, func(p *Probe, m *Match) {
 		l.isChanged[hashOf(p.OrderID)] = m.Finding != matchUnchanged
 		// Another import's restoration isn't enough, because that import may be undone.
-		if last := m.Mark; last != nil && (last.Deletes || last.ImportID != l.plan.record.ID) {
-			l.plan.marks = append(l.plan.marks, newMark(p.OrderID, last.At, true))
+		if last := m.Deletion; last != nil && (last.Deletes || last.ImportID != l.plan.record.ID) {
+			l.plan.deletions = append(l.plan.deletions, newDeletion(p.OrderID, last.At, true))
 		}
 		if m.Finding != matchNew && !p.Placed {
 			if l.orphans[0]--; m.Finding == matchUnchanged {

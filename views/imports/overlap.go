@@ -1,9 +1,7 @@
 package imports
 
 import (
-	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
 	"maps"
 	"math/bits"
@@ -11,13 +9,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cespare/xxhash/v2"
-
 	"weir/internal/files/crosscheck"
-	"weir/topology/event"
 	"weir/topology/sheet/join"
 	"weir/topology/spelling"
-	"weir/topology/table"
 )
 
 // An order without an id gets one that is made from its cells, so two exports may have one sale under two ids. An
@@ -29,179 +23,6 @@ const (
 	acceptReplace = "replace"
 	acceptAdd     = "add"
 )
-
-// orderMark is an import's event that deletes an earlier import's order, or restores one that an import has deleted.
-type orderMark struct {
-	orderID   string
-	at        time.Time
-	isRestore bool
-}
-
-const markInfix = ":marked-by:"
-
-// newMark returns a mark that follows the order and its earlier marks. It is no later than necessary, so that it
-// doesn't advance weir's event time.
-func newMark(orderID string, after time.Time, isRestore bool) orderMark {
-	return orderMark{orderID, after.Add(time.Millisecond), isRestore}
-}
-
-// event returns the mark in weir's own format, without the import's stamp.
-func (m orderMark) event(importID string, now time.Time) json.RawMessage {
-	kind := event.OrderDeleted
-	if m.isRestore {
-		kind = event.OrderRestored
-	}
-	data, _ := json.Marshal(map[string]any{ // strings and times of this era always can be
-		"id":   fmt.Sprint("import:", m.orderID, ":", m.at.UnixMilli(), markInfix, importID),
-		"type": kind.String(), "time": m.at.UTC(), "order_id": m.orderID,
-		"snapshot": map[string]time.Time{"imported_at": now.UTC()}})
-	return data
-}
-
-// LastMark describes the latest event by which an import has deleted or restored an order.
-type LastMark struct {
-	ImportID string    `json:"import_id"`
-	At       time.Time `json:"at"`
-	Deletes  bool      `json:"deletes"`
-}
-
-// lastMarkOf returns the latest mark of a row, or nil.
-func lastMarkOf(row *table.Order) *LastMark {
-	for _, e := range slices.Backward(row.Entries) {
-		if at := strings.LastIndex(e.EventId, markInfix); at >= 0 && e.EventType().IsAboutDeletion() {
-			return &LastMark{e.EventId[at+len(markInfix):], time.UnixMilli(e.AtMs).UTC(),
-				e.EventType() == event.OrderDeleted}
-		}
-	}
-	return nil
-}
-
-// importedRequest selects orders that only imports have reported.
-type importedRequest struct {
-	Days       period   `json:"days"`
-	Store      string   `json:"store,omitempty" maxLength:"64"`
-	OnlyMadeUp bool     `json:"only_made_up,omitempty" doc:"only orders whose files had no id for them"`
-	Without    []string `json:"without,omitempty" maxItems:"1000" doc:"as if these imports were undone"`
-	Cursor     string   `json:"cursor,omitempty" maxLength:"2000" doc:"of the previous page"`
-}
-
-type importedPage struct {
-	Orders []importedOrder `json:"orders"`
-	Undone monthly         `json:"undone" doc:"how undoing the imports in without changes this page's share of the figures"`
-	Cursor string          `json:"cursor,omitempty" doc:"absent on the last page"`
-}
-
-type importedOrder struct {
-	OrderID  string    `json:"order_id"`
-	At       time.Time `json:"at" doc:"when it was placed, or else the time of its first event"`
-	Currency string    `json:"currency"`
-	Amount   int64     `json:"amount" doc:"its total in minor units, or its payments less refunds if it wasn't placed"`
-	Imports  []string  `json:"imports" doc:"the imports that have reported it"`
-	Mark     *LastMark `json:"mark,omitempty"`
-}
-
-// importedOrderOf describes a row, and reports whether an import may replace it. That excludes a row with live events,
-// with several orders, or without an import to undo.
-func importedOrderOf(id string, row *table.Order) (o importedOrder, ok bool) {
-	isLive := func(e *table.Entry) bool { return !e.Imported }
-	o = importedOrder{OrderID: id, Imports: importsOf(row), Mark: lastMarkOf(row)}
-	if !row.HasEvents() || len(row.Earlier) > 0 || len(o.Imports) == 0 || slices.ContainsFunc(row.Entries, isLive) {
-		return o, false
-	}
-	if row.Created {
-		o.At, o.Currency, o.Amount = time.UnixMilli(row.CreatedAtMs).UTC(), row.Currency, row.CreatedTotalMinor
-		return o, true
-	}
-	t := TotalsOf(id, row)[0]
-	o.At, o.Currency, o.Amount = time.UnixMilli(row.Entries[0].AtMs).UTC(), t.Currency, t.Captured-t.Refunded
-	return o, join.IsMadeUp(id) // otherwise its order may still arrive
-}
-
-func hashOf(text string) uint64 { return xxhash.Sum64String(text) }
-
-// coverage is what the tables of an import have, in a form that is small enough for millions of orders.
-type coverage struct {
-	zones    []*time.Location  // in which a time may stand for a date; the first is the shop's
-	spans    map[int]period    // by the bits of join.Order.Tables
-	ids      []uint64          // hashes, sorted
-	sales    map[uint64]uint64 // by saleKey: the tables that have such a sale
-	perDay   map[string]int    // the number of orders, by the shop's date
-	madeUp   int               // how many of the ids are made up
-	isMadeUp uint64            // the tables that have such ids
-}
-
-// timeOf returns the time that an order may be from: its minute, or its day if it has only a date.
-func (c *coverage) timeOf(at time.Time) period {
-	for _, zone := range c.zones {
-		if days := daysOf(at, at, zone); days.From.Equal(at) {
-			return days
-		}
-	}
-	at = at.Truncate(time.Minute)
-	return period{at, at.Add(time.Minute)}
-}
-
-// saleKey is equal for orders with the same day and amount.
-func (c *coverage) saleKey(at time.Time, currency string, amount int64) uint64 {
-	return hashOf(c.dateOf(at)+currency) + uint64(amount)
-}
-
-func (c *coverage) dateOf(at time.Time) string { return at.In(c.zones[0]).Format(time.DateOnly) }
-
-// tablesAt returns the tables whose orders span a time.
-func (c *coverage) tablesAt(at time.Time) (tables uint64) {
-	when := c.timeOf(at)
-	for table, span := range c.spans {
-		if span.overlaps(when) {
-			tables |= 1 << table
-		}
-	}
-	return tables
-}
-
-// eachSale passes on the tables' orders that have a time of their own, each with that time and its saleKey.
-func (u *Understanding) eachSale(ctx context.Context, c *coverage, see func(*join.Order, time.Time, uint64)) error {
-	for o, err := range u.joined.Orders(ctx) {
-		if err != nil {
-			return err
-		}
-		at, amount := cmp.Or(o.PlacedAt, o.At).Time(), o.Total
-		if !o.Placed {
-			amount = o.Captured - o.Refunded
-		}
-		if o.Placed || join.IsMadeUp(o.ID) {
-			see(&o, at, c.saleKey(at, o.Currency, amount))
-		}
-	}
-	return nil
-}
-
-// cover returns the coverage of the tables.
-func (u *Understanding) cover(ctx context.Context, shopZone *time.Location) (*coverage, error) {
-	c := &coverage{zones: []*time.Location{shopZone, u.zone(), time.UTC}, spans: map[int]period{},
-		sales: map[uint64]uint64{}, perDay: map[string]int{}}
-	err := u.eachSale(ctx, c, func(o *join.Order, at time.Time, key uint64) {
-		c.ids, c.sales[key] = append(c.ids, hashOf(o.ID)), c.sales[key]|o.Tables
-		c.perDay[c.dateOf(at)]++
-		if join.IsMadeUp(o.ID) {
-			c.madeUp, c.isMadeUp = c.madeUp+1, c.isMadeUp|o.Tables
-		}
-		when := c.timeOf(at)
-		for tables := o.Tables; tables != 0; tables &= tables - 1 {
-			table := bits.TrailingZeros64(tables)
-			span := cmp.Or(c.spans[table], when)
-			if when.From.Before(span.From) {
-				span.From = when.From
-			}
-			if when.To.After(span.To) {
-				span.To = when.To
-			}
-			c.spans[table] = span
-		}
-	})
-	slices.Sort(c.ids)
-	return c, err
-}
 
 // doubleQuestions asks about tables of one import that seem to have the same sales under different ids.
 func (u *Understanding) doubleQuestions(ctx context.Context, shopZone *time.Location) ([]Question, error) {
@@ -303,12 +124,10 @@ func (r *rivals) add(o importedOrder) {
 	}
 }
 
-// ofSameKind returns the imports that may have the files' sales. Their files have the same header, or many of their
-// orders have a counterpart in the files.
-func (r *rivals) ofSameKind(files []FileInfo, records []Record) map[string]bool {
-	isOurs := func(f FileInfo) bool {
-		return slices.ContainsFunc(files, func(ours FileInfo) bool { return ours.Header == f.Header })
-	}
+// ofSameKind returns the imports that may have the files' sales. One of their files has one of the given headers, or many
+// of their orders have a counterpart in the files.
+func (r *rivals) ofSameKind(headers map[string]bool, records []Record) map[string]bool {
+	isOurs := func(f FileInfo) bool { return headers[f.Header] }
 	same := map[string]bool{}
 	for _, earlier := range records {
 		alike := r.alike[earlier.ID]
@@ -321,25 +140,25 @@ func (r *rivals) ofSameKind(files []FileInfo, records []Record) map[string]bool 
 // replace plans to delete the orders that the files take the place of, or asks whether they do. It also deletes those
 // again that another import has deleted, so that they stay away if that one is undone.
 func (l *lookout) replace(r *rivals, past *past) {
-	p, isSameKind := l.plan, r.ofSameKind(l.files, past.records)
+	p, isSameKind := l.plan, r.ofSameKind(l.source.saleHeaders, past.records)
 	var counting []importedOrder
 	for _, o := range r.lacking {
 		switch {
 		case !slices.ContainsFunc(o.Imports, func(id string) bool { return isSameKind[id] }):
-		case o.Mark == nil || !o.Mark.Deletes:
+		case o.Deletion == nil || !o.Deletion.Deletes:
 			counting = append(counting, o)
-		case o.Mark.ImportID != p.record.ID:
-			p.marks = append(p.marks, newMark(o.OrderID, o.Mark.At, false))
+		case o.Deletion.ImportID != p.record.ID:
+			p.deletions = append(p.deletions, newDeletion(o.OrderID, o.Deletion.At, false))
 		}
 	}
 	switch {
 	case len(counting) == 0, slices.Contains(l.answers.Accept, acceptAdd):
 	case slices.Contains(l.answers.Accept, acceptReplace):
 		for _, o := range counting {
-			if o.Mark != nil {
-				o.At = o.Mark.At
+			if o.Deletion != nil {
+				o.At = o.Deletion.At
 			}
-			p.marks = append(p.marks, newMark(o.OrderID, o.At, false))
+			p.deletions = append(p.deletions, newDeletion(o.OrderID, o.At, false))
 		}
 		p.outlook.Replaced = int64(len(counting))
 	default:

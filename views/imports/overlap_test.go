@@ -2,6 +2,7 @@ package imports
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -259,6 +260,42 @@ func TestAnImportIsOnlyCheckedIfWeirShowsWhatItExpected(t *testing.T) {
 	if !u.Preview.Check.IsMatch() || r.Check.IsMatch() || !w.records[0].IsUnchecked() || !strings.Contains(r.Text(), want) {
 		t.Errorf("got:\n%s", r.Text())
 	}
+}
+
+// laggingWeir can't answer from its stored orders once an import has begun.
+type laggingWeir struct{ *currentWeir }
+
+func (w laggingWeir) Metric(ctx context.Context, name string, params url.Values) (*query.Answer, error) {
+	if params.Get("source") == fromFacts && len(w.rows) > 0 {
+		return nil, errors.New("the store of facts isn't ready")
+	}
+	return w.currentWeir.Metric(ctx, name, params)
+}
+
+func TestAnImportIsUncheckedUntilItsOutcomeCanBeCompared(t *testing.T) {
+	w, figures := newCurrentWeir(), Answers{ShopFigures: ShopFigures{2, "31.00"}}
+	u, err := Understand(t.Context(), filesOf(t, "a.csv", dollars), Options{To: laggingWeir{w}, Answers: figures})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer u.Close()
+	if _, err := Run(t.Context(), u, laggingWeir{w}, nil); err != nil || !w.records[0].IsUnchecked() {
+		t.Errorf("got %v and the check %+v", err, w.records[0].Check)
+	}
+	w.mustLoad(t, figures, "a.csv", dollars)
+	if !w.records[0].Check.IsMatch() {
+		t.Errorf("after a second run, the check is %+v", w.records[0].Check)
+	}
+}
+
+func TestASharedListOfProductsDoesNotMakeTwoExportsAlike(t *testing.T) {
+	const products = "Product ID,Name,Category\nP1,Mug,Kitchen\nP2,Cap,Clothes\n"
+	w := newCurrentWeir()
+	w.mustLoad(t, Answers{}, "products.csv", products, "till.csv",
+		"Date,Product ID,Total,Currency,Status\n2024-03-14,P1,10.50,EUR,paid\n2024-03-15,P2,20.50,EUR,paid\n")
+	w.mustLoad(t, replacing, "products.csv", products, "market.csv",
+		"Date,Product ID,Total,Currency,Status,Stall\n2024-03-14,P1,7.50,EUR,paid,A\n2024-03-15,P2,3.50,EUR,paid,A\n")
+	w.wantFigures(t, "4 orders and Sales of 42.00 EUR")
 }
 
 // sale is an order of a generated business.

@@ -68,9 +68,9 @@ type plan struct {
 	movesOrders bool      // it changes the times of orders that weir has
 	ownOrders   int64     // of the earlier imports that are resumed or go
 
-	marks    []orderMark // are sent before the files' events
-	question *Question   // nil unless it is open whether the files replace earlier orders
-	forecast *forecast   // nil if weir can't make one
+	deletions []deletion // are sent before the files' events
+	question  *Question  // nil unless it is open whether the files replace earlier orders
+	forecast  *forecast  // nil if weir can't make one
 }
 
 // overlap is an earlier import that has some of the files, and others.
@@ -163,6 +163,7 @@ func hasSameSums(a, b *Record) bool {
 
 // identify returns the files that are read, each with the hashes of its content and of how it is read.
 func (s *survey) identify(ctx context.Context, files []File, store string) (all []FileInfo, _ error) {
+	s.saleHeaders = map[string]bool{}
 	for _, f := range files {
 		if !s.isUsed[f.Path] && !slices.ContainsFunc(s.events, func(e File) bool { return e.Path == f.Path }) {
 			continue
@@ -173,16 +174,21 @@ func (s *survey) identify(ctx context.Context, files []File, store string) (all 
 		}
 		var headers [][]string
 		var mappings []join.Mapping
+		hasSales := false
 		for _, r := range s.readings {
 			if s.fileOf[r.Table].Path == f.Path && len(r.Mappings) > 0 {
 				headers = append(headers, slices.Sorted(slices.Values(r.Table.Header)))
 				mappings = append(mappings, written(&r)...)
+				hasSales = hasSales || r.Mappings[0].Rows != join.Products && r.Mappings[0].Rows != join.Customers
 			}
 		}
 		for i := range mappings {
 			mappings[i].File = ""
 		}
 		info.Header, info.Reading = shortHash(headers), shortHash([]any{mappings, store})
+		if hasSales {
+			s.saleHeaders[info.Header] = true
+		}
 		if s.assumesPaid {
 			info.Reading = shortHash([]string{info.Reading, acceptPaid})
 		}
@@ -220,14 +226,14 @@ func shortHash(value any) string {
 // undoStalledFor is how long an undo may go without progress. It scans all orders, and may find none for a while.
 const undoStalledFor = 10 * time.Minute
 
-// enter saves the import's record, waits until the imports that it replaces are undone, and sends its marks. Each step
-// can be repeated.
+// enter saves the import's record, waits until the imports that it replaces are undone, and sends its deletions. Each
+// step can be repeated.
 func (im *importing) enter(ctx context.Context) error {
 	p := im.plan
 	if p.register == nil {
 		return nil
 	}
-	if _, err := p.register.Save(ctx, p.record); errors.Is(err, ErrNoRegister) && len(p.gone())+len(p.marks) == 0 {
+	if _, err := p.register.Save(ctx, p.record); errors.Is(err, ErrNoRegister) && len(p.gone())+len(p.deletions) == 0 {
 		p.register, im.report.Notes = nil, append(im.report.Notes, "this import can't be undone: "+err.Error())
 		return nil
 	} else if err != nil {
@@ -244,14 +250,14 @@ func (im *importing) enter(ctx context.Context) error {
 			return err
 		}
 	}
-	return im.send(ctx, im.markEvents(), int64(len(p.marks)), maxLag)
+	return im.send(ctx, im.deletionEvents(), int64(len(p.deletions)), maxLag)
 }
 
-// markEvents returns the events of the plan's marks.
-func (im *importing) markEvents() iter.Seq2[[]byte, error] {
+// deletionEvents returns the events of the plan's deletions.
+func (im *importing) deletionEvents() iter.Seq2[[]byte, error] {
 	now := time.Now()
 	return func(yield func([]byte, error) bool) {
-		for _, m := range im.plan.marks {
+		for _, m := range im.plan.deletions {
 			if !yield(m.event(im.plan.record.ID, now), nil) {
 				return
 			}

@@ -215,20 +215,34 @@ func settle(ctx context.Context, to Destination) (*Status, error) {
 
 // await polls the status until it satisfies the condition. It fails if weir stops making progress.
 func await(ctx context.Context, to Destination, isDone func(*Status) bool) (*Status, error) {
-	var lag int64
-	for moved := time.Now(); ; {
+	for watch := newStallWatch(); ; {
 		s, err := to.Status(ctx)
-		switch {
-		case err != nil || isDone(s):
+		if err != nil || isDone(s) {
 			return s, err
-		case s.LagRecords < lag:
-			moved = time.Now()
-		case time.Since(moved) > stalledFor:
+		}
+		if watch.isStalled(s.LagRecords) {
 			return nil, fmt.Errorf("weir hasn't counted anything for %v; check that its processors are running "+
 				"(weir doctor)", stalledFor)
 		}
-		if lag = s.LagRecords; !retry.Pause(ctx, pollEvery) {
+		if !retry.Pause(ctx, pollEvery) {
 			return nil, ctx.Err()
 		}
 	}
+}
+
+// stallWatch notices when a backlog has stopped shrinking.
+type stallWatch struct {
+	lag    int64
+	shrunk time.Time
+}
+
+func newStallWatch() *stallWatch { return &stallWatch{shrunk: time.Now()} }
+
+// isStalled takes the current backlog, and reports whether it hasn't shrunk for stalledFor.
+func (w *stallWatch) isStalled(lag int64) bool {
+	if lag < w.lag {
+		w.shrunk = time.Now()
+	}
+	w.lag = lag
+	return time.Since(w.shrunk) > stalledFor
 }

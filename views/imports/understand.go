@@ -323,7 +323,8 @@ type survey struct {
 	unopened  []Table
 	questions []Question
 
-	assumesPaid bool // orders without a payment count as paid
+	saleHeaders map[string]bool // FileInfo.Header of the files that do more than describe products or customers
+	assumesPaid bool            // orders without a payment count as paid
 
 	samples      *crosscheck.Tables
 	open         []crosscheck.Question          // the detector's

@@ -74,6 +74,7 @@ type Understanding struct {
 	plan        *plan         // nil without Options.To
 
 	forecast     *forecast // of the files alone; nil for files of events
+	covered      *coverage // see cover
 	hasMadeUpIDs bool
 }
 

@@ -168,7 +168,7 @@ func (s *Tables) Questions(open []Question) (all []Question) {
 	for _, q := range open {
 		field, _ := SplitAnswer(q.Options[0].Answer)
 		q.IsAboutSums = slices.Contains([]string{"total", "order_id", moneyFlag, markFlag}, subjectOf(q.Options[0])) ||
-			slices.Contains(valueFields, field)
+			slices.Contains(valueFields, field) || field == "held.tips"
 		t := s.named(q.Table)
 		if q.IsAboutSums && s.match != nil && (t == nil || t.isProven()) {
 			continue

@@ -9,7 +9,7 @@ import (
 )
 
 // mapTips keeps the tips in an order's total out of Sales, if the table's own arithmetic shows that the total has them.
-// Otherwise it says how to do that.
+// It asks if that shows neither that it has them nor that it lacks them.
 func (t *table) mapTips(m *join.Mapping) {
 	total := t.column(m.Columns["total"])
 	tips := slices.DeleteFunc(slices.Clone(t.columns), func(c *column) bool {
@@ -35,19 +35,30 @@ func (t *table) mapTips(m *join.Mapping) {
 	if len(names) > 1 {
 		source = "{" + strings.Join(names, "} + {") + "}"
 	}
-	withoutTips := func(row []string) float64 { return total.number(row) - tipOf(row) }
-	if t.hasBaseOf(withoutTips, tipped[:min(len(tipped), searchRows)]) {
+	rows := tipped[:min(len(tipped), searchRows)]
+	addsUpWithTips := func(sign float64) bool {
+		return t.hasBaseOf(total, func(row []string) float64 { return total.number(row) + sign*tipOf(row) }, rows)
+	}
+	switch all := strings.Join(names, " and "); {
+	case addsUpWithTips(-1):
 		m.Columns["held.tips"] = source
-		t.assume(total.name + " includes " + strings.Join(names, " and ") + ", and tips aren't sales")
-	} else {
+		t.assume(total.name + " includes " + all + ", and tips aren't sales")
+	case addsUpWithTips(0), addsUpWithTips(1):
 		t.assume(total.name + " has no tips in it (--column held.tips=NAME)")
+	default:
+		t.askColumn("Tips aren't sales. Does "+total.name+" in "+t.Table.Name+" include "+all+"? If so, name the tips. "+
+			"If not, choose no column.", "held.tips=", "held.tips="+source)
 	}
 }
 
 // hasBaseOf reports whether some column gives an amount in nine of ten rows, perhaps with the tax, shipping or discount.
-func (t *table) hasBaseOf(amount func(row []string) float64, rows [][]string) bool {
+// It passes over the total and its copies, which prove nothing.
+func (t *table) hasBaseOf(total *column, amount func(row []string) float64, rows [][]string) bool {
 	return slices.ContainsFunc(t.columns, func(base *column) bool {
-		for parts := 0; parts < 1<<3 && base.numbers.isUsual(); parts++ {
+		if !base.numbers.isUsual() || t.areEqual(base, total) {
+			return false
+		}
+		for parts := 0; parts < 1<<3; parts++ {
 			fits := func(row []string) bool {
 				sum := base.number(row) + when(parts&1 != 0, t.money.tax.number(row)) +
 					when(parts&2 != 0, t.money.shipping.number(row)) - when(parts&4 != 0, math.Abs(t.money.discount.number(row)))

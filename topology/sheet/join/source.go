@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"weir/topology/event"
+	"weir/topology/internal/glob"
 	"weir/topology/spelling"
 )
 
@@ -118,17 +119,8 @@ func matches(value, cell string) bool {
 		return true
 	case event.IsNull(cell):
 		return value == ""
-	case !strings.Contains(value, "*"):
-		return false
 	}
-	parts := strings.Split(value, "*")
-	rest, ok := strings.CutPrefix(cell, parts[0])
-	for _, part := range parts[1 : len(parts)-1] {
-		if ok {
-			_, rest, ok = strings.Cut(rest, part)
-		}
-	}
-	return ok && strings.HasSuffix(rest, parts[len(parts)-1])
+	return glob.Matches(value, cell)
 }
 
 // choices looks up a cell's value in a mapping, exactly or by a pattern.

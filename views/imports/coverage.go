@@ -1,0 +1,106 @@
+package imports
+
+import (
+	"cmp"
+	"context"
+	"math/bits"
+	"slices"
+	"time"
+
+	"github.com/cespare/xxhash/v2"
+
+	"weir/topology/sheet/join"
+)
+
+func hashOf(text string) uint64 { return xxhash.Sum64String(text) }
+
+// coverage is what the tables of an import have, in a form that is small enough for millions of orders.
+type coverage struct {
+	zones    []*time.Location  // in which a time may stand for a date; the first is the shop's
+	spans    map[int]period    // by the bits of join.Order.Tables
+	ids      []uint64          // hashes, sorted
+	sales    map[uint64]uint64 // by saleKey: the tables that have such a sale
+	perDay   map[string]int    // the number of orders, by the shop's date
+	madeUp   int               // how many of the ids are made up
+	isMadeUp uint64            // the tables that have such ids
+}
+
+// timeOf returns the time that an order may be from: its minute, or its day if it has only a date.
+func (c *coverage) timeOf(at time.Time) period {
+	for _, zone := range c.zones {
+		if days := daysOf(at, at, zone); days.From.Equal(at) {
+			return days
+		}
+	}
+	at = at.Truncate(time.Minute)
+	return period{at, at.Add(time.Minute)}
+}
+
+// saleKey is equal for orders with the same day and amount.
+func (c *coverage) saleKey(at time.Time, currency string, amount int64) uint64 {
+	return hashOf(c.dateOf(at)+currency) + uint64(amount)
+}
+
+func (c *coverage) dateOf(at time.Time) string { return at.In(c.zones[0]).Format(time.DateOnly) }
+
+// tablesAt returns the tables whose orders span a time.
+func (c *coverage) tablesAt(at time.Time) (tables uint64) {
+	when := c.timeOf(at)
+	for table, span := range c.spans {
+		if span.overlaps(when) {
+			tables |= 1 << table
+		}
+	}
+	return tables
+}
+
+// eachSale passes on the tables' orders that have a time of their own, each with that time and its saleKey.
+func (u *Understanding) eachSale(ctx context.Context, c *coverage, see func(*join.Order, time.Time, uint64)) error {
+	for o, err := range u.joined.Orders(ctx) {
+		if err != nil {
+			return err
+		}
+		at, amount := cmp.Or(o.PlacedAt, o.At).Time(), o.Total
+		if !o.Placed {
+			amount = o.Captured - o.Refunded
+		}
+		if o.Placed || join.IsMadeUp(o.ID) {
+			see(&o, at, c.saleKey(at, o.Currency, amount))
+		}
+	}
+	return nil
+}
+
+// cover returns the coverage of the tables. It reads them only once for each zone.
+func (u *Understanding) cover(ctx context.Context, shopZone *time.Location) (*coverage, error) {
+	if u.covered != nil && u.covered.zones[0].String() == shopZone.String() {
+		return u.covered, nil
+	}
+	c := &coverage{zones: []*time.Location{shopZone, u.zone(), time.UTC}, spans: map[int]period{},
+		sales: map[uint64]uint64{}, perDay: map[string]int{}}
+	err := u.eachSale(ctx, c, func(o *join.Order, at time.Time, key uint64) {
+		c.ids, c.sales[key] = append(c.ids, hashOf(o.ID)), c.sales[key]|o.Tables
+		c.perDay[c.dateOf(at)]++
+		if join.IsMadeUp(o.ID) {
+			c.madeUp, c.isMadeUp = c.madeUp+1, c.isMadeUp|o.Tables
+		}
+		when := c.timeOf(at)
+		for tables := o.Tables; tables != 0; tables &= tables - 1 {
+			table := bits.TrailingZeros64(tables)
+			span := cmp.Or(c.spans[table], when)
+			if when.From.Before(span.From) {
+				span.From = when.From
+			}
+			if when.To.After(span.To) {
+				span.To = when.To
+			}
+			c.spans[table] = span
+		}
+	})
+	if err != nil {
+		return nil, err
+	}
+	slices.Sort(c.ids)
+	u.covered = c
+	return c, nil
+}
