@@ -1,6 +1,7 @@
 package entities
 
 import (
+	"cmp"
 	"encoding/binary"
 	"slices"
 	"strings"
@@ -60,8 +61,10 @@ func pseudonymize(r *erasure.Request, plan *rule.Plan, row []byte) ([]byte, erro
 	}
 	next := appendFolds(append([]byte{}, row[:rowHeader]...), folds)
 	binary.LittleEndian.PutUint32(next[4:], uint32(len(next)-rowHeader))
-	var o table.Observation
+	var all []table.Observation
+	hasRenamed := false
 	for rest := row[l.begin:]; len(rest) > 0; {
+		var o table.Observation
 		if rest, err = o.Parse(rest); err != nil {
 			return nil, err
 		}
@@ -80,7 +83,17 @@ func pseudonymize(r *erasure.Request, plan *rule.Plan, row []byte) ([]byte, erro
 				}
 			}
 		}
-		next = o.Append(next)
+		hasRenamed = r.RenameObservation(&o) || hasRenamed
+		all = append(all, o)
+	}
+
+	if hasRenamed {
+		slices.SortStableFunc(all, func(a, b table.Observation) int {
+			return cmp.Or(cmp.Compare(a.AtMs, b.AtMs), cmp.Compare(a.IDHash, b.IDHash))
+		})
+	}
+	for i := range all {
+		next = all[i].Append(next)
 	}
 	return next, nil
 }

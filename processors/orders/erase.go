@@ -14,10 +14,13 @@ import (
 )
 
 // Erase returns a rewrite that removes a customer's personal data from orders. It keeps everything that metrics count:
-// the order's facts, amounts and events.
+// the order's facts, amounts and events. An order whose id names the customer moves to another id.
 func Erase(metrics *metric.Current) erasure.Rewrite {
-	return func(_ logic.Partition, r *erasure.Request, key string, stored []byte) (string, []byte, error) {
+	return func(p logic.Partition, r *erasure.Request, key string, stored []byte) (string, []byte, error) {
 		next, err := erase(r, metrics.Load(), stored)
+		if n := r.RenameOf(key); n != nil && err == nil {
+			return renameRow(p, n, next)
+		}
 		return key, next, err
 	}
 }

@@ -148,7 +148,7 @@ func FraudEntry(o *table.Order, orderID string) *table.Entry {
 		return nil
 	}
 	paid := paymentFor(o, report)
-	e := &table.Entry{IdHash: xxhash.Sum64String("fraud " + orderID), Type: uint32(event.OrderLabelledFraud),
+	e := &table.Entry{IdHash: xxhash.Sum64String(table.FraudID(orderID)), Type: uint32(event.OrderLabelledFraud),
 		AtMs: int64(at), EventId: report.EventId, Topic: report.Topic, Offset: report.Offset, Elsewhere: report.Elsewhere,
 		Imported: report.Imported || o.Creation().GetImported(), Reference: paid.GetReference(), Source: paid.GetSource(),
 		Country: paid.GetCountry(), CustomerId: paid.GetCustomerId(), EmailHash: paid.GetEmailHash(),

@@ -20,6 +20,7 @@ func (r *Request) Message(m protoreflect.Message) {
 	if f, ok := m.Interface().(*table.Finding); ok {
 		r.eraseExplanation(f)
 	}
+	r.renameCited(m.Interface())
 	without := func(f protoreflect.FieldDescriptor, v protoreflect.Value) protoreflect.Value {
 		if f.Name() == "entity" {
 			return protoreflect.ValueOfString(r.Renamed(v.String()))

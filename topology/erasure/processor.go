@@ -60,6 +60,9 @@ func (at *Progress) store(p logic.Partition) error {
 // report it. The partition gives access to the group's related rows.
 type Rewrite func(p logic.Partition, r *Request, key string, row []byte) (newKey string, newRow []byte, err error)
 
+// ErrLater is what a Rewrite returns if it can't change a row yet. The next transaction repeats the batch.
+var ErrLater = errors.New("the row can't be rewritten yet")
+
 // Limits on the erasure work per transaction.
 const (
 	rowsAtOnce  = 20_000
@@ -201,6 +204,9 @@ func (e *eraser) erase(p logic.Partition, rows, bytes *int) (done bool, err erro
 		finished = e.requests.purgeOthers(r.ID) && finished
 	} else if !r.Purge && e.rewrite != nil {
 		finished, err = e.eraseBatch(p, r, &at, rows, bytes)
+	}
+	if errors.Is(err, ErrLater) {
+		return false, nil
 	}
 	if err != nil || r.Purge && !finished {
 		return false, err

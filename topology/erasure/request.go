@@ -101,13 +101,13 @@ func (r *Request) shortened() (id, hash string) {
 func (r *Request) StandEntity() string { return r.kind() + r.Stand }
 
 // Renamed returns the new key of an entity. The customer gets a random name, and so does any card, device or similar
-// entity that only this customer used. Other keys are returned unchanged.
+// entity that only this customer used, and an order whose id names them. Other keys are returned unchanged.
 func (r *Request) Renamed(entity string) string {
 	if entity == r.Entity() {
 		return r.StandEntity()
 	}
 	if name, ok := r.traces().Names[entity]; ok {
-		if of, _, _ := strings.Cut(entity, ":"); IsHandle(of) {
+		if of, _, _ := strings.Cut(entity, ":"); IsHandle(of) || of == "order" {
 			return of + ":" + name
 		}
 	}

@@ -26,7 +26,7 @@ const fewTraces = 32
 // mentions returns a function like Mentions that prepares the search only once, for scanning many rows.
 func (r *Request) mentions() func(data []byte) bool {
 	t := r.traces()
-	if len(t.values)+len(t.Orders) > fewTraces {
+	if len(t.values)+len(t.Orders)+len(t.Renames) > fewTraces {
 		return func([]byte) bool { return true }
 	}
 	var encodings [][]byte
@@ -37,6 +37,9 @@ func (r *Request) mentions() func(data []byte) bool {
 		}
 	}
 	for _, id := range t.Orders {
+		encodings = append(encodings, []byte(id), []byte(rule.EntityID(id)))
+	}
+	for id := range t.renames {
 		encodings = append(encodings, []byte(id))
 	}
 	if hash, cut := r.cutHash(); cut {
@@ -54,6 +57,9 @@ func (r *Request) mentions() func(data []byte) bool {
 // matter how many traces there are.
 func (r *Request) InKey(key []byte) bool {
 	if hash, cut := r.cutHash(); cut && bytes.Contains(key, []byte(hash)) {
+		return true
+	}
+	if r.RenameOf(string(key)) != nil {
 		return true
 	}
 	plain, _ := metric.CutShape(string(key))

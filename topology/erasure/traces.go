@@ -19,13 +19,16 @@ type Traces struct {
 	// Names maps each value that only this customer has to its random name. Keys have the form field:value, such as
 	// "ip:1.2.3.4" or "buyer_name:Ann Smith".
 	Names map[string]string `json:"names,omitempty"`
+	// Renames lists the orders whose id names the customer.
+	Renames []Rename `json:"renames,omitempty"`
 
 	once    sync.Once
 	orders  map[string]bool
-	values  map[string]string // random names, keyed by value only
-	packed  map[uint64]uint64 // the same mapping, packed with table.PackText
-	words   dictionary        // values unlikely to appear in text by coincidence
-	handles dictionary        // the subset of those values that identify cards, devices and so on
+	renames map[string]*Rename // by the old id, whole and shortened
+	values  map[string]string  // random names, keyed by value only
+	packed  map[uint64]uint64  // the same mapping, packed with table.PackText
+	words   dictionary         // values unlikely to appear in text by coincidence
+	handles dictionary         // the subset of those values that identify cards, devices and so on
 }
 
 // IsHandle reports whether entities of this kind can be traced back to a customer.
@@ -50,6 +53,10 @@ func (t *Traces) index() {
 	t.orders, t.values, t.packed = map[string]bool{}, map[string]string{}, map[uint64]uint64{}
 	for _, id := range t.Orders {
 		t.orders[id] = true
+	}
+	t.renames = map[string]*Rename{}
+	for i, n := range t.Renames {
+		t.renames[n.From], t.renames[rule.EntityID(n.From)] = &t.Renames[i], &t.Renames[i]
 	}
 	for _, trace := range slices.Sorted(maps.Keys(t.Names)) {
 		field, value, _ := strings.Cut(trace, ":")
@@ -119,6 +126,11 @@ func (r *Request) Parts() []*Request {
 	}
 	for trace, name := range r.traces().Names {
 		next(len(trace) + len(name)/2).Names[trace] = name // names are never escaped
+	}
+	// Renames come last, because the other parts find an order by its old id.
+	for _, n := range r.traces().Renames {
+		t := next(len(n.From) + len(n.To) + len(strings.Join(n.Events, " ")))
+		t.Renames = append(t.Renames, n)
 	}
 	return parts
 }

@@ -6,6 +6,8 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+
+	"weir/internal/dev/testkit/tier"
 )
 
 // inStrings wraps JSON in several levels of strings. Unlike \", the escapes that it uses don't double at each level.
@@ -67,6 +69,7 @@ func TestRedactDoesNotInflateNestedStrings(t *testing.T) {
 }
 
 func TestRedactDoesNotCopyALongNameForEachItem(t *testing.T) {
+	tier.Sequential(t) // the race detector also empties the pools of package regexp, which would count here
 	record := []byte(`{"` + strings.Repeat("n", 64<<10) + `":[` + strings.Repeat(`"`+visa+`",`, 1000) + `0]}`)
 	p := Canonical()
 

@@ -111,6 +111,9 @@ const (
 // OrderEntity is the entity that an order is.
 func OrderEntity(orderID string) string { return "order:" + orderID }
 
+// FraudID returns what is hashed in place of an event's id for the observation that an order is fraud.
+func FraudID(orderID string) string { return "fraud " + orderID }
+
 var errShort = errors.New("truncated observation")
 
 // What the two upper bits of a gate's shape say about its About.

@@ -21,6 +21,14 @@ type forecaster interface {
 	importedOrders(ctx context.Context, r importedRequest) (*importedPage, error)
 	// changes returns how some events would change Orders and Sales.
 	changes(ctx context.Context, r changesRequest) (monthly, error)
+	// stored is like Destination.Totals, and also lists the erased orders that have been undone.
+	stored(ctx context.Context, ids []string) (storedOrders, error)
+}
+
+// storedOrders says what weir has under some order ids.
+type storedOrders struct {
+	Totals []Totals `json:"totals"`
+	Erased []string `json:"erased,omitempty" doc:"ids without an order, whose erased order an undo has removed"`
 }
 
 // changesRequest has events for orders that weir may have.

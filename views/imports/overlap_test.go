@@ -42,6 +42,11 @@ func (w *currentWeir) changes(_ context.Context, request changesRequest) (monthl
 	return figures, nil
 }
 
+func (w *currentWeir) stored(ctx context.Context, ids []string) (all storedOrders, err error) {
+	all.Totals, err = w.Totals(ctx, ids)
+	return all, err
+}
+
 // Metric also answers the questions for the facts.
 func (w *currentWeir) Metric(ctx context.Context, name string, params url.Values) (*query.Answer, error) {
 	if params.Get("source") != fromFacts {

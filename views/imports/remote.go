@@ -57,9 +57,14 @@ func (r *Remote) Send(ctx context.Context, events []byte) ([]Refusal, error) {
 
 // Totals implements Destination.
 func (r *Remote) Totals(ctx context.Context, ids []string) ([]Totals, error) {
-	var answer struct{ Totals []Totals }
-	err := r.post(ctx, "/v1/order-totals", map[string][]string{"ids": ids}, &answer)
+	answer, err := r.stored(ctx, ids)
 	return answer.Totals, err
+}
+
+// stored implements forecaster.
+func (r *Remote) stored(ctx context.Context, ids []string) (answer storedOrders, err error) {
+	err = r.post(ctx, "/v1/order-totals", map[string][]string{"ids": ids}, &answer)
+	return answer, err
 }
 
 // Match implements Matcher.

@@ -42,6 +42,8 @@ type Routes struct {
 	// replaces earlier orders nor says what weir will show.
 	Page   func(context.Context, derived.Key, func(derived.Key, *table.Order) error) (derived.Key, error)
 	Figure func(ctx context.Context, name string, params url.Values) (*query.Answer, error)
+	// Partitions, if set, returns the number of partitions of the table of orders.
+	Partitions func() int32
 }
 
 // Feature returns what the feature adds to a view server.

@@ -35,7 +35,7 @@ func (s *Routes) registerCounted(r route.Router) {
 			route.SetAuditDetail(ctx, fmt.Sprintf("totals of %d orders", len(in.Body.IDs)))
 			out := &orderTotalsOutput{}
 			var err error
-			out.Body.Totals, err = destination{s}.Totals(ctx, in.Body.IDs)
+			out.Body.storedOrders, err = destination{s}.stored(ctx, in.Body.IDs)
 			return out, err
 		})
 	route.Add(r, access.Viewer, route.Op{ID: "match-orders", Path: "POST /v1/order-matches", Tag: "orders",
@@ -78,9 +78,7 @@ type orderTotalsInput struct {
 }
 
 type orderTotalsOutput struct {
-	Body struct {
-		Totals []Totals `json:"totals"`
-	}
+	Body struct{ storedOrders }
 }
 
 // destination lets an import reach this server without HTTP. It checks no roles.
@@ -93,6 +91,9 @@ func (d destination) Status(ctx context.Context) (*Status, error) {
 	out := &Status{Time: s.Now().UTC(), LagRecords: max(orders.LagRecords, metrics.LagRecords), Demo: s.Demo}
 	out.KeepsImports, out.OrdersKeptSeconds = true, int64(s.OrderRetention/time.Second)
 	out.Forecasts, out.StoredValue = s.Page != nil && s.Figure != nil, s.StoredValue
+	if s.Partitions != nil {
+		out.Partitions = s.Partitions()
+	}
 	out.TimeZone = s.Catalogue.CurrentShop().Location().String()
 	if orders.CaughtUpAt != nil && metrics.CaughtUpAt != nil && !orders.Partial && !metrics.Partial {
 		if out.CaughtUpAt = orders.CaughtUpAt; metrics.CaughtUpAt.Before(*orders.CaughtUpAt) {
@@ -136,13 +137,27 @@ func (d destination) Send(ctx context.Context, events []byte) (refused []Refusal
 }
 
 // Totals implements imports.Destination.
-func (d destination) Totals(_ context.Context, ids []string) ([]Totals, error) {
-	all := []Totals{}
+func (d destination) Totals(ctx context.Context, ids []string) ([]Totals, error) {
+	all, err := d.stored(ctx, ids)
+	return all.Totals, err
+}
+
+// stored implements forecaster.
+func (d destination) stored(_ context.Context, ids []string) (storedOrders, error) {
+	all := storedOrders{Totals: []Totals{}}
 	err := d.eachRow(ids, func(i int, row *table.Order) error {
-		all = append(all, TotalsOf(ids[i], row)...)
+		all.add(ids[i], row)
 		return nil
 	})
 	return all, err
+}
+
+func (s *storedOrders) add(id string, row *table.Order) {
+	if !row.IsVacated() {
+		s.Totals = append(s.Totals, TotalsOf(id, row)...)
+	} else if orders.IsErased(row) {
+		s.Erased = append(s.Erased, id)
+	}
 }
 
 // Match implements imports.Matcher.
@@ -167,7 +182,7 @@ func (d destination) Match(_ context.Context, probes []Probe, without []string) 
 var undoableNames = map[orders.Undoable]string{orders.NewerImports: UndoableNewer,
 	orders.NoImport: UndoableNone}
 
-// eachRow calls see with the position and the row of each id that weir knows.
+// eachRow calls see with the position and the row of each id that has one. The row may be vacated.
 func (d destination) eachRow(ids []string, see func(i int, row *table.Order) error) error {
 	if p := d.s.Orders.Progress(); p.Present < p.Expected {
 		return route.TryAgain(huma.Error503ServiceUnavailable(fmt.Sprintf(
@@ -182,7 +197,7 @@ func (d destination) eachRow(ids []string, see func(i int, row *table.Order) err
 	}
 	for i, id := range ids {
 		row, err := get(id)
-		if err == nil && row != nil && !row.IsVacated() {
+		if err == nil && row != nil {
 			err = see(i, row)
 		}
 		if err != nil {

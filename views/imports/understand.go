@@ -35,9 +35,10 @@ type Options struct {
 	// target, if set, takes the place of To.
 	target target
 
-	isEmpty     bool // without To: assume a weir that has no orders
-	isConfirmed bool // a person will have seen the guesses if the files are sent
-	isUpload    bool // the files are read in a server, whose memory checkouts need too
+	partitions  int32 // of its table of orders; 0 if unknown
+	isEmpty     bool  // without To: assume a weir that has no orders
+	isConfirmed bool  // a person will have seen the guesses if the files are sent
+	isUpload    bool  // the files are read in a server, whose memory checkouts need too
 }
 
 // Understand reads the files and works out what they contain. It sends nothing. The caller must close the result.
@@ -60,6 +61,7 @@ func Understand(ctx context.Context, files []File, o Options) (*Understanding, e
 		return nil, err
 	}
 	o.ShopZone = cmp.Or(past.status.TimeZone, o.ShopZone)
+	o.partitions = past.status.Partitions
 	u, err := understand(ctx, files, o, past)
 	if err != nil || u.plan == nil || !u.plan.isRetimed || u.answers.TimeZone != "" {
 		return u, err
@@ -211,11 +213,13 @@ func (u *Understanding) joinTables(ctx context.Context, inputs []join.Input, par
 	o Options, now time.Time,
 ) (err error) {
 	options := join.Options{ImportedAt: now, TempDir: o.TempDir, Store: o.Store, SteadyIDs: o.To != nil || o.isEmpty,
-		Parts: parts, Progress: func(rows int64) { o.Progress(Progress{Stage: Reading, Done: rows}) }}
+		Partitions: o.partitions, Parts: parts,
+		Progress: func(rows int64) { o.Progress(Progress{Stage: Reading, Done: rows}) }}
 	if u.joined, err = join.Run(ctx, inputs, options); err != nil || o.To == nil {
 		return err
 	}
-	if options.KeptIDs, err = knownIDs(ctx, o.To, u.joined.FormerIDs(ctx)); err != nil || len(options.KeptIDs) == 0 {
+	options.KeptIDs, err = knownIDs(ctx, o.target, u.joined.FormerIDs(ctx))
+	if err != nil || len(options.KeptIDs) == 0 {
 		return err
 	}
 	if err := u.Close(); err != nil {
@@ -225,13 +229,22 @@ func (u *Understanding) joinTables(ctx context.Context, inputs []join.Input, par
 	return err
 }
 
-// knownIDs returns those of the order ids that weir has.
-func knownIDs(ctx context.Context, to Destination, ids iter.Seq2[string, error]) (map[string]bool, error) {
+// knownIDs returns those of the order ids that weir has. That includes erased orders whose import was undone, because
+// they would get their customer back under another id.
+func knownIDs(ctx context.Context, to target, ids iter.Seq2[string, error]) (map[string]bool, error) {
 	known := map[string]bool{}
-	err := inBatches(ids, func(id string) string { return id }, func(batch []string) error {
-		stored, err := to.Totals(ctx, batch)
-		for _, t := range stored {
+	err := inBatches(ids, func(id string) string { return id }, func(batch []string) (err error) {
+		var stored storedOrders
+		if to.forecaster != nil {
+			stored, err = to.forecaster.stored(ctx, batch)
+		} else {
+			stored.Totals, err = to.Totals(ctx, batch)
+		}
+		for _, t := range stored.Totals {
 			known[t.OrderID] = true
+		}
+		for _, id := range stored.Erased {
+			known[id] = true
 		}
 		return err
 	})

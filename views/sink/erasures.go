@@ -29,7 +29,7 @@ import (
 // arrives. See Succession.
 type Erasures struct {
 	metrics *metric.Set
-	erased  map[string]time.Time // time of erasure, by fingerprint of an entity or of a metric row's key
+	erased  map[string]time.Time // time of erasure, by fingerprint of an entity or of a moved row's key
 	orders  map[string]bool      // erased customers' orders, as "order:ID"
 }
 
@@ -76,13 +76,16 @@ func (e *Erasures) Observe(t *Table, row Row) {
 	}
 }
 
-// Moved reports whether an erasure has moved a metric row to a different key. The sink can't rely on a tombstone for
-// this: the old key contains the erased label, so its tombstone may have been removed too.
+// Moved reports whether an erasure has moved a metric row or an order to a different key. The sink can't rely on a
+// tombstone for this: the old key contains the erased value, so its tombstone may have been removed too.
 func (e *Erasures) Moved(t *Table, row Row) bool {
-	if t != Metrics || !e.Any() {
+	if t != Metrics && !t.HasOrders() || !e.Any() {
 		return false
 	}
-	key, _ := row[t.Index("row_key")].(string)
+	key, _ := row[t.Index(t.Key[0])].(string)
+	if t.HasOrders() {
+		key = SharedID(key)
+	}
 	return e.nameOf(key, t.writtenAt(row)) != ""
 }
 

@@ -41,6 +41,10 @@ func NewFeature(c *core.Server, events bodies.Events, countedAt func() time.Time
 	routes := &imports.Routes{Server: c.Routes, Uploads: uploads, Register: service, Events: events, CountedAt: countedAt,
 		OrderRetention: cfg.Orders.Retention, Demo: c.DemoShop != nil, UpFolder: c.UpFolder,
 		ReadAhead: c.Tables.Orders.ReadAhead, Page: c.Tables.Orders.ReadPage, StoredValue: cfg.StoredValue,
+		Partitions: func() int32 {
+			states, _ := c.Tables.Orders.Partitions() // without them, no import gets past its first request for orders
+			return int32(len(states))
+		},
 		Figure: func(ctx context.Context, name string, params url.Values) (*query.Answer, error) {
 			sources, release := c.Questions.OpenFigures(ctx)
 			defer release()

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"weir/processors/orders"
 	"weir/topology"
 	"weir/topology/broker"
 	"weir/topology/client"
@@ -87,18 +88,33 @@ func (e *eraser) purgeDatabases(ctx context.Context, r *erasure.Request, partiti
 
 // purgeTopics makes the embedded broker compact the tables and overwrite deleted records in its files.
 func (e *eraser) purgeTopics(ctx context.Context, r *erasure.Request, topics []string, out *Receipt) error {
+	n, err := e.newRenamer(ctx, r)
+	if err != nil {
+		return err
+	}
 	for _, topic := range topics {
 		erased := map[string]bool{}
+		isErased := r.InKey
+		isArchive := topic == e.cfg.Names().In(topology.Archive)
+		if isArchive {
+			isErased = func(key []byte) bool {
+				id, _, _ := orders.ParseArchived(key, nil)
+				return n.of(id) != nil
+			}
+		}
+		var wait time.Duration // the broker keeps a tombstone for a few seconds, until its readers have seen it
 		var err error
-		if slices.Contains(e.tables(rewritesRows), topic) {
+		if isArchive || slices.Contains(e.tables(rewritesRows), topic) {
 			_, err = e.find(ctx, topic, func(record *kgo.Record) *kgo.Record {
-				if record.Value == nil && r.InKey(record.Key) {
+				if record.Value == nil && isErased(record.Key) {
 					erased[string(record.Key)] = true
+					wait = max(wait, roundPause-time.Since(record.Timestamp))
 				}
 				return record
 			})
 		}
 		if err == nil {
+			retry.Pause(ctx, min(wait, roundPause))
 			err = broker.Purge(ctx, e.cl, topic, slices.Collect(maps.Keys(erased))...)
 		}
 		if errors.Is(err, broker.ErrSharedBatch) {

@@ -14,7 +14,6 @@ import (
 	"weir/topology"
 	"weir/topology/client"
 	"weir/topology/erasure"
-	"weir/topology/spelling"
 )
 
 // until returns a receipt entry that says when the topic's retention will remove a record written at the given time.
@@ -54,21 +53,6 @@ func (e *eraser) left(ctx context.Context, shared []string, out *Receipt) {
 			"such an address also stays in marks and comments",
 		How: "`weir forget email ADDRESS`"})
 	reportStores(out)
-}
-
-// reportOrderIDs lists in the receipt the customer's orders whose id names them. Such ids are keys, which stay.
-func reportOrderIDs(r *erasure.Request, out *Receipt) {
-	search, n := r.Search(), 0
-	for _, id := range r.Traces.Orders {
-		if strings.Contains(id, "@") || search.IsIn([]byte(id)) {
-			n++
-		}
-	}
-	if n > 0 {
-		out.Left = append(out.Left, Left{Where: "the ids of " + spelling.Count(n, "order"),
-			Why: "they contain the customer's id or an email address, and weir can't rename an order",
-			How: "if an import made these ids, import its files into a new data folder, and erase the customer there"})
-	}
 }
 
 // exists reports whether this Kafka user can see a topic. It lists all topics, because brokers log a denial if asked

@@ -98,9 +98,9 @@ func Run(ctx context.Context, cfg *configs.Config, customer string, o Options, l
 	if err = client.Diagnose(cfg.Kafka, e.open(ctx)); err == nil {
 		defer e.writer.Close()
 		err = (&job{e, r, o, out}).topics(ctx)
-		err = errors.Join(err, e.reportComments(ctx, r, out), e.sources(ctx, r, out), e.files(ctx, r, partitions, out))
+		err = errors.Join(err, e.reportComments(ctx, r, out), e.sources(ctx, r, out), e.files(ctx, r, partitions, out),
+			e.reportOrderIDs(ctx, r, out))
 		e.left(ctx, shared, out)
-		reportOrderIDs(r, out)
 	}
 	if err != nil {
 		out.Unfinished = err.Error()

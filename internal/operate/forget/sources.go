@@ -2,6 +2,7 @@ package forget
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -68,6 +69,9 @@ func (e *eraser) sources(ctx context.Context, r *erasure.Request, out *Receipt) 
 func (e *eraser) anonymizeSources(ctx context.Context, r *erasure.Request, inputs []configs.Input, out *Receipt,
 ) (foreign []string, err error) {
 	s := newSourceEraser(r)
+	if s.renamer, err = e.newRenamer(ctx, r); err != nil {
+		return nil, err
+	}
 	if err := e.rows(ctx, topology.TableOrders, s.noteRow); err != nil {
 		return nil, err
 	}
@@ -141,8 +145,9 @@ func (e *eraser) replaceInPlace(ctx context.Context, topic string, edit edit) (r
 
 // sourceEraser decides which records of the source topics to anonymize.
 type sourceEraser struct {
-	search *erasure.Search
-	rows   map[string]*table.Order // those with an erased order, by order id
+	search  *erasure.Search
+	renamer *renamer
+	rows    map[string]*table.Order // those with an erased order, by order id
 	// unstored stands for the customer's orders that the table doesn't have, such as those of an undone import.
 	unstored *table.Order
 	// owners says whether only the customer has created such an order (true), or somebody else too.
@@ -151,8 +156,9 @@ type sourceEraser struct {
 }
 
 func newSourceEraser(r *erasure.Request) *sourceEraser {
-	s := &sourceEraser{search: r.Search(), rows: map[string]*table.Order{}, unstored: &table.Order{CustomerId: r.Stand},
-		owners: map[string]bool{}, references: map[string]*table.Order{}}
+	s := &sourceEraser{search: r.Search(), renamer: &renamer{r, 1}, rows: map[string]*table.Order{},
+		unstored: &table.Order{CustomerId: r.Stand}, owners: map[string]bool{},
+		references: map[string]*table.Order{}}
 	if len(r.Emails) > 0 {
 		s.unstored = &table.Order{EmailHash: r.Stand}
 	}
@@ -171,6 +177,7 @@ func (s *sourceEraser) noteRow(id string, stored []byte) {
 
 // noteEvent collects what links an event that names nobody to the customer. It must see all events before edit runs.
 func (s *sourceEraser) noteEvent(ev *event.Event) {
+	s.rename(ev)
 	switch _, isKnown := s.owners[ev.OrderID]; {
 	case ev.Type != event.OrderCreated || s.rows[ev.OrderID] != nil:
 	case s.isNamedIn(ev) && !isKnown:
@@ -183,6 +190,15 @@ func (s *sourceEraser) noteEvent(ev *event.Event) {
 			s.references[reference] = o
 		}
 	}
+}
+
+// rename gives an event the new id of its order, and reports whether it has one.
+func (s *sourceEraser) rename(ev *event.Event) bool {
+	n := s.renamer.of(ev.OrderID)
+	if n != nil {
+		orders.RenameEvent(ev, n)
+	}
+	return n != nil
 }
 
 func (s *sourceEraser) isNamedIn(ev *event.Event) bool {
@@ -221,6 +237,8 @@ func (s *sourceEraser) edit(parser *event.Parser) edit {
 			if s.search.IsIn(key) || s.search.IsIn(value) || s.search.IsOfOrder(key, value) {
 				key, value = nil, []byte(erasedRecord)
 			}
+		} else if s.rename(ev) {
+			key, value = []byte(ev.Key()), ingest.Anonymize(cmp.Or(s.orderOf(ev), s.unstored), ev, value)
 		} else if o := s.orderOf(ev); o != nil {
 			value = ingest.Anonymize(o, ev, value)
 			if string(key) == s.search.Customer || s.search.MayBeIn(key) || !ev.Type.HasOrder() {

@@ -141,6 +141,9 @@ func (j *job) assessments(ctx context.Context, topic string) error {
 
 // archived gives the customer's expired orders the same random name as the others, so that cohorts don't change.
 func (j *job) archived(ctx context.Context, topic string) error {
+	if err := j.renameArchived(ctx, topic); err != nil {
+		return err
+	}
 	return j.overwrite(ctx, topic, func(record *kgo.Record) *kgo.Record {
 		_, o, err := orders.ParseArchived(record.Key, record.Value)
 		if err != nil || o == nil || !orders.EraseArchived(j.request, o) {

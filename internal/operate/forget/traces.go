@@ -163,6 +163,9 @@ func (e *eraser) trace(
 	}
 	with = r.With(slices.Sorted(maps.Keys(t.orders)), slices.Sorted(maps.Keys(t.values)), partitions...)
 	maps.Copy(with.Traces.Names, earlier.Names)
+	if with, err = e.traceOrderIDs(ctx, with, partitions); err != nil {
+		return nil, nil, err
+	}
 	return with, slices.Compact(shared), e.traceAlerts(ctx, with)
 }
 
@@ -170,7 +173,8 @@ func (e *eraser) trace(
 // the entity, so an old id in the audit log could reveal the customer.
 func (e *eraser) traceAlerts(ctx context.Context, r *erasure.Request) error {
 	before := *r // using a request indexes its traces, so r needs a fresh copy
-	r.Traces = &erasure.Traces{Orders: before.Traces.Orders, Names: maps.Clone(before.Traces.Names)}
+	r.Traces = &erasure.Traces{Orders: before.Traces.Orders, Names: maps.Clone(before.Traces.Names),
+		Renames: before.Traces.Renames}
 	return e.rows(ctx, topology.TableAlerts, func(key string, stored []byte) {
 		var row table.Case
 		if moved := before.Renamed(key); moved != key && row.UnmarshalVT(stored) == nil {

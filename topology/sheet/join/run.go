@@ -36,6 +36,8 @@ type Options struct {
 	SteadyIDs bool
 	// KeptIDs holds the former ids that are used in spite of SteadyIDs, because weir has these orders.
 	KeptIDs map[string]bool
+	// Partitions is the number of partitions of weir's orders, or 0 if it is unknown. See IDAfterErasure.
+	Partitions int32
 	// Parts has the sources of Order.Parts, by table and then by PartNames. With the prefix "items.", a part is added up
 	// over an order's rows.
 	Parts map[string]map[string]string

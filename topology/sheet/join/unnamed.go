@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"weir/topology/event"
 	"weir/topology/sheet"
@@ -78,7 +79,7 @@ func (s *saleColumns) fingerprint(cells []string, isPrecise bool) string {
 	}
 	if !isPrecise {
 		for _, i := range s.others {
-			if !event.IsNull(cells[i]) && !isDate(cells[i]) {
+			if !event.IsNull(cells[i]) && !isDate(cells[i], nil) { // with a zone, stored orders would get other ids
 				all.WriteString(cells[i] + "\x00")
 			}
 		}
@@ -86,9 +87,10 @@ func (s *saleColumns) fingerprint(cells []string, isPrecise bool) string {
 	return hashOf(all.String())
 }
 
-func isDate(cell string) bool {
-	_, _, isDayFirst := sheet.ParseTime(cell, event.Zone{Order: event.DayFirst})
-	_, _, isMonthFirst := sheet.ParseTime(cell, event.Zone{Order: event.MonthFirst})
+// isDate reports whether a cell is a date or time, and not just a number. Without a zone, the cell must name its own.
+func isDate(cell string, zone *time.Location) bool {
+	_, _, isDayFirst := sheet.ParseTime(cell, event.Zone{Location: zone, Order: event.DayFirst})
+	_, _, isMonthFirst := sheet.ParseTime(cell, event.Zone{Location: zone, Order: event.MonthFirst})
 	return (isDayFirst || isMonthFirst) && strings.Trim(cell, "0123456789") != ""
 }
 
@@ -142,7 +144,8 @@ func (in *reader) groupsByCells() bool {
 }
 
 // steadyID returns the id of an order whose rows are grouped by the given one. If that is made of cells, the result is
-// a hash, because masks and erasure don't reach into an id. The order keeps the cells if weir has it under them.
+// a hash, because masks and erasure don't reach into an id. An order that weir has under the cells, or that an erasure
+// has renamed, keeps its id.
 func (r *Result) steadyID(id string, rows []*row) string {
 	isOfCells := func(row *row) bool { return row.in.isGroupedByCells && row.text("order_id") == id }
 	if !r.options.SteadyIDs || !slices.ContainsFunc(rows, isOfCells) {
@@ -152,6 +155,13 @@ func (r *Result) steadyID(id string, rows []*row) string {
 	r.formerIDs.add(nil, []byte(former))
 	if r.options.KeptIDs[former] {
 		return id
+	}
+	if _, buyer := SplitBuyerID(former); buyer != "" && r.options.Partitions > 0 {
+		erased := IDAfterErasure(r.options.Store, former, r.options.Partitions)
+		r.formerIDs.add(nil, []byte(InStore(r.options.Store, erased)))
+		if r.options.KeptIDs[InStore(r.options.Store, erased)] {
+			return erased
+		}
 	}
 	return MadeUpPrefix + hashOf(id)
 }

@@ -2,6 +2,7 @@ package store
 
 import (
 	"encoding/binary"
+	"strings"
 
 	"github.com/cespare/xxhash/v2"
 	"github.com/greatroar/blobloom"
@@ -57,6 +58,19 @@ func (g *generation) get(hash uint64) (key, value []byte) {
 
 // isAfter compares ids as numbers compare: a longer one is later.
 func isAfter(a, b string) bool { return len(a) > len(b) || len(a) == len(b) && a > b }
+
+// purgeLastID replaces the highest id with another upper limit if its order is gone, because an id may name a customer.
+func (e *edit) purgeLastID() error {
+	limit := strings.Repeat("\xff", len(e.lastID))
+	if e.lastID == limit {
+		return nil
+	}
+	origins, err := e.db.Get(e.lastID)
+	if err == nil && origins == nil {
+		e.lastID, e.batch[lastIDKey] = limit, []byte(limit)
+	}
+	return err
+}
 
 func (c *directoryCache) update(batch map[string][]byte, lastID string) {
 	c.lastID = lastID

@@ -152,6 +152,9 @@ func (s *Store) Purge(ctx context.Context) error {
 	if err := s.purgeKeys(ctx); err != nil {
 		return err
 	}
+	if err := s.edit((*edit).purgeLastID); err != nil {
+		return err
+	}
 	s.mu.Lock()
 	version := s.current.version
 	s.mu.Unlock()

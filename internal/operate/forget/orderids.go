@@ -1,0 +1,158 @@
+package forget
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"weir/processors/orders"
+	"weir/topology"
+	"weir/topology/client"
+	"weir/topology/erasure"
+	"weir/topology/sheet/join"
+	"weir/topology/spelling"
+	"weir/topology/table"
+)
+
+// renamer finds the orders whose id an earlier version made from their time and the customer. It goes by the id alone,
+// because neither an archived order nor an undone one has a customer.
+type renamer struct {
+	request    *erasure.Request
+	partitions int32 // of the orders table
+}
+
+func (e *eraser) newRenamer(ctx context.Context, r *erasure.Request) (*renamer, error) {
+	spans, err := e.spans(ctx, e.cfg.Names().In(topology.TableOrders))
+	return &renamer{r, int32(len(spans))}, client.Diagnose(e.cfg.Kafka, err)
+}
+
+// of returns how an order is renamed, without its events, or nil.
+func (n *renamer) of(id string) *erasure.Rename {
+	// Parsing a time takes long, and nearly all ids fail this test.
+	last := id[strings.LastIndexByte(id, '/')+1:]
+	if last == id || !n.isCustomer(last, id) {
+		return nil
+	}
+	store, buyer := join.SplitBuyerID(id)
+	if buyer == "" {
+		return nil
+	}
+	return &erasure.Rename{From: id, To: join.InStore(store, join.IDAfterErasure(store, id, n.partitions))}
+}
+
+// isCustomer reports whether a part of an order's id is the customer's id or email address. An id such as 7 could also
+// be the number of a receipt, so it only counts in the customer's own orders.
+func (n *renamer) isCustomer(part, orderID string) bool {
+	r := n.request
+	if part == r.Customer {
+		return r.Text(part) != part || r.HasOrder(orderID)
+	}
+	return strings.Contains(part, "@") && r.Text(part) != part
+}
+
+// traceOrderIDs returns the request with the orders to rename. Alerts on such an order get a random name, like those
+// on a card, because their row can't leave its partition either.
+func (e *eraser) traceOrderIDs(ctx context.Context, r *erasure.Request, partitions []int32) (*erasure.Request, error) {
+	n, err := e.newRenamer(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	renames := map[string]*erasure.Rename{}
+	err = e.rows(ctx, topology.TableOrders, func(id string, stored []byte) {
+		if renames[id] == nil {
+			rename := n.of(id)
+			if rename == nil {
+				return
+			}
+			renames[id] = rename
+		}
+		for _, o := range ordersIn(stored) {
+			for _, entry := range slices.Concat(o.Entries, o.Labels) {
+				if events := &renames[id].Events; !slices.Contains(*events, entry.EventId) {
+					*events = append(*events, strings.Clone(entry.EventId))
+				}
+			}
+		}
+	})
+	if err != nil || len(renames) == 0 {
+		return r, err
+	}
+
+	var entities []string
+	var all []erasure.Rename
+	for _, id := range slices.Sorted(maps.Keys(renames)) {
+		entities, all = append(entities, table.OrderEntity(id)), append(all, *renames[id])
+	}
+	with := r.With(r.Traces.Orders, entities, partitions...)
+	maps.Copy(with.Traces.Names, r.Traces.Names)
+	with.Traces.Renames = all
+	return with, nil
+}
+
+// renameArchived moves the archived orders whose id names the customer to their new ids, in one transaction.
+func (j *job) renameArchived(ctx context.Context, topic string) error {
+	n, err := j.newRenamer(ctx, j.request)
+	if err != nil {
+		return err
+	}
+	latest := map[string]*kgo.Record{}
+	_, err = j.find(ctx, topic, func(record *kgo.Record) *kgo.Record {
+		if id, _, _ := orders.ParseArchived(record.Key, nil); n.of(id) != nil {
+			latest[string(record.Key)] = record
+		}
+		return record
+	})
+	if err != nil || len(latest) == 0 {
+		return err
+	}
+	spans, err := j.spans(ctx, topic)
+	if err != nil {
+		return err
+	}
+
+	var records []*kgo.Record
+	for key, old := range latest {
+		id, o, err := orders.ParseArchived(old.Key, old.Value)
+		if err != nil || o == nil {
+			continue
+		}
+		rename := n.of(id)
+		newKey := []byte(rename.In(key))
+		o.Number = rename.In(o.Number)
+		value, _ := o.MarshalVT() // an order that was decoded can be encoded
+		records = append(records, &kgo.Record{Topic: topic, Partition: old.Partition, Key: old.Key}, &kgo.Record{
+			Topic: topic, Partition: client.Partition(newKey, int32(len(spans))), Key: newKey, Value: value})
+	}
+	err = j.write(ctx, topic, kgo.TryCommit, func(_ context.Context, send send) error { return send(records) })
+	if err == nil {
+		j.changed(topic, len(records)/2, "orders renamed")
+	}
+	return client.Diagnose(j.cfg.Kafka, err)
+}
+
+// reportOrderIDs lists in the receipt the customer's orders whose id still names them. The shop chose those ids, and
+// its later events will have them too.
+func (e *eraser) reportOrderIDs(ctx context.Context, r *erasure.Request, out *Receipt) error {
+	search, left := r.Search(), map[string]bool{}
+	namesCustomer := func(id string) bool {
+		return r.RenameOf(id) != nil || r.HasOrder(id) && (strings.Contains(id, "@") || search.IsIn([]byte(id)))
+	}
+	if len(r.Traces.Renames) == 0 && !slices.ContainsFunc(r.Traces.Orders, namesCustomer) {
+		return nil
+	}
+	err := e.rows(ctx, topology.TableOrders, func(id string, stored []byte) {
+		delete(left, id)
+		if stored != nil && namesCustomer(id) {
+			left[id] = true
+		}
+	})
+	if len(left) > 0 {
+		out.Left = append(out.Left, Left{Where: "the ids of " + spelling.Count(len(left), "order"),
+			Why: "they contain the customer's id or an email address, and weir only renames ids that it has made itself",
+			How: "give your orders ids without personal data"})
+	}
+	return err
+}
