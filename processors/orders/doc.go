@@ -34,6 +34,7 @@
 // Two things surround the phases:
 //
 //	provenance.go  which imports a row's events came from, and its journal; erase_journal.go erases that
+//	erase_id.go    moves an order whose id names an erased customer
 //	labels.go      label events, which skip the phases, and the moment at which an order becomes known as fraud
 //
 // # Other changes of a row

@@ -80,7 +80,11 @@ func fromSerial(days float64) time.Time {
 // ParseNumber reads a cell as an amount or a quantity, such as $1,299.50, 1.299,50 €, (12.50) or 12.50-. It returns the
 // number as JSON writes it, which event.ParseAmount accepts, and the currency's symbol or code if the cell has one. The
 // decimal mark is '.', ',' or 0 if unknown. If it is unknown, 1,299 is refused, and 1.299 has three decimals.
+// The mark can also be the first letter of BothMarks.
 func ParseNumber(cell string, mark byte) (number, symbol string, ok bool) {
+	if mark == BothMarks[0] {
+		return parseWithEitherMark(cell)
+	}
 	isDigit := func(r rune) bool { return r >= '0' && r <= '9' }
 	from, to := strings.IndexFunc(cell, isDigit), strings.LastIndexFunc(cell, isDigit)+1
 	if from < 0 {
@@ -134,6 +138,23 @@ func ParseNumber(cell string, mark byte) (number, symbol string, ok bool) {
 	}
 	if signs == 1 && strings.Trim(number, "0.") != "" {
 		number = "-" + number
+	}
+	return number, symbol, true
+}
+
+// BothMarks is the decimal mark of a table that has a dot in some rows, and a comma in others.
+const BothMarks = "both"
+
+// parseWithEitherMark reads a cell with whichever decimal mark fits. It refuses one such as 1,299, which could be two
+// different numbers.
+func parseWithEitherMark(cell string) (number, symbol string, ok bool) {
+	number, symbol, ok = ParseNumber(cell, '.')
+	other, otherSymbol, isOther := ParseNumber(cell, ',')
+	switch {
+	case !ok:
+		return other, otherSymbol, isOther
+	case isOther && other != number:
+		return "", "", false
 	}
 	return number, symbol, true
 }

@@ -13,6 +13,7 @@ import (
 
 	"weir/internal/files/crosscheck"
 	"weir/topology/event"
+	"weir/topology/sheet"
 	"weir/topology/spelling"
 )
 
@@ -20,7 +21,7 @@ import (
 type Answers struct {
 	Currency    string            `json:"currency,omitempty" doc:"currency of amounts that don't name one"`
 	DateOrder   string            `json:"date_order,omitempty" doc:"day-first, month-first or year-first"`
-	DecimalMark string            `json:"decimal_mark,omitempty" doc:"a dot or a comma"`
+	DecimalMark string            `json:"decimal_mark,omitempty" doc:"a dot, a comma, or both"`
 	TimeZone    string            `json:"time_zone,omitempty" doc:"time zone of times that don't name one"`
 	Money       string            `json:"money,omitempty" doc:"major, or minor if amounts are in cents"`
 	Columns     map[string]string `json:"columns,omitempty" doc:"corrections: the column for each field or TABLE:field; empty for none"`
@@ -180,7 +181,7 @@ func (a *Answers) Check() (err error) {
 		}
 	}
 	for _, c := range [][]string{{"--date-order", a.DateOrder, "day-first", "month-first", "year-first"},
-		{"--decimal-mark", a.DecimalMark, ".", ","}, {"--money", a.Money, "major", "minor"}} {
+		{"--decimal-mark", a.DecimalMark, ".", ",", sheet.BothMarks}, {"--money", a.Money, "major", "minor"}} {
 		if c[1] != "" && !slices.Contains(c[2:], c[1]) {
 			return fmt.Errorf(`%s: expected "%s", got %.100q`, c[0], strings.Join(c[2:], `" or "`), c[1])
 		}

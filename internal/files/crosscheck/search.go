@@ -56,6 +56,9 @@ func (s *Tables) Search(ctx context.Context, shop Shop, columns map[string]strin
 // marks returns the mapping's decimal mark, and the other one if that makes other numbers of all of an amount's cells.
 func (t *table) marks() []string {
 	own := cmp.Or(t.m.DecimalMark, ".")
+	if own == sheet.BothMarks {
+		return []string{own}
+	}
 	other := string('.' + ',' - own[0])
 	for _, c := range t.sources(t.amountField()) {
 		values := c.values(len(t.rows))

@@ -2,10 +2,12 @@ package forget
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"strings"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/processors/orders"
@@ -26,6 +28,9 @@ type renamer struct {
 
 func (e *eraser) newRenamer(ctx context.Context, r *erasure.Request) (*renamer, error) {
 	spans, err := e.spans(ctx, e.cfg.Names().In(topology.TableOrders))
+	if errors.Is(err, kerr.UnknownTopicOrPartition) { // then there is no order to rename
+		return &renamer{r, 1}, nil
+	}
 	return &renamer{r, int32(len(spans))}, client.Diagnose(e.cfg.Kafka, err)
 }
 

@@ -82,7 +82,8 @@ func (a *Answers) validate() error {
 		name, value string
 		choices     []string
 	}{
-		{"date order", a.DateOrder, append(dateOrders[:], "year-first")}, {"decimal mark", a.DecimalMark, decimalMarks[:]},
+		{"date order", a.DateOrder, append(dateOrders[:], "year-first")},
+		{"decimal mark", a.DecimalMark, append(decimalMarks[:], sheet.BothMarks)},
 		{"unit of money", a.Money, []string{"major", "minor"}},
 	} {
 		if answer.value != "" && !slices.Contains(answer.choices, answer.value) {

@@ -285,6 +285,8 @@ func (t *table) decimalMark(money []*column, answers Answers) string {
 	only, open := evidence(numbers, numbersOf)
 	mark := decided(only, decimalMarks)
 	switch {
+	case answers.DecimalMark == sheet.BothMarks:
+		return sheet.BothMarks
 	case mark == "" && only[0] > 0 && open == nil: // each value says which it has, and join reports the minority
 		mark = cmp.Or(answers.DecimalMark, decimalMarks[(&readings{only: only}).likelier()])
 	case mark != "" || open == nil:

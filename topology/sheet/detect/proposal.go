@@ -12,7 +12,7 @@ import (
 type Answers struct {
 	Currency    string // for amounts whose currency the file doesn't name
 	DateOrder   string // day-first or month-first
-	DecimalMark string // "." or ","
+	DecimalMark string // ".", "," or sheet.BothMarks
 	TimeZone    string // for times that have no zone
 	Money       string // major, or minor if amounts are in cents
 	ShopZone    string // assumed without TimeZone, unless the table says UTC

@@ -37,7 +37,7 @@ const (
 var fixes = map[string]string{
 	notTime:     "Correct the cell, or check the order of day and month.",
 	inFuture:    "Correct the cell, or check the order of day and month.",
-	notNumber:   "Correct the cell, or check the decimal mark.",
+	notNumber:   "Correct the cell, or check the decimal mark. If the rows mix dots and commas, set it to both.",
 	tooLarge:    "Correct the cell.",
 	notCurrency: "Use a code of three letters, such as EUR.",
 	notCountry:  "Use a code of two letters, such as DE. " + editMapping + "translate it under values.",

@@ -24,6 +24,7 @@
 //	run.go        Run and its result
 //	collect.go    reads the tables, and finds the order of each row
 //	unnamed.go    makes up the ids of rows that have none
+//	erased.go     the id that an erasure gives an order whose id names its buyer
 //	suborders.go  leaves out a marketplace's sub-orders
 //	tally.go      what a run reports
 //	aside.go      an order's statuses, tax and shipping, for comparing with a shop's report

@@ -22,7 +22,7 @@ func (m *Mapping) Validate() error {
 	errs := []error{
 		oneOf("rows", m.Rows, rowKinds...),
 		oneOf("date_order", m.DateOrder, "day-first", "month-first", "year-first"),
-		oneOf("decimal_mark", m.DecimalMark, ".", ","),
+		oneOf("decimal_mark", m.DecimalMark, ".", ",", sheet.BothMarks),
 		oneOf("amounts", m.Amounts, "major", "minor"),
 		m.checkFields(), m.checkStatuses(), m.checkIDs(),
 	}
