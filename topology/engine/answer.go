@@ -56,7 +56,20 @@ func (s *Store) answer(q remote.Query) (a remote.Answer, err error) {
 	q.Limit = min(q.Limit, maxAnswerRows)
 	a.Rows, a.More, err = rows.page(q, maxAnswerBytes)
 	a.More = a.More || isCut && len(a.Rows) == q.Limit
+	a.Proof = s.committedProof()
 	return a, err
+}
+
+// committedProof returns the proof of the committed rows as text, or "" if there is none.
+func (s *Store) committedProof() string {
+	s.reading.row.RLock()
+	proof := s.proof
+	s.reading.row.RUnlock()
+	if proof.Offset() < 0 { // the instance has only read the changelog
+		proof, _ = storedProof(s.db.DB) // a database that fails has no proof
+	}
+	text, _ := proof.MarshalText() // it never fails
+	return string(text)
 }
 
 // originName returns the cluster and topic ids in a table's identity, without the layout of its local database.

@@ -38,7 +38,13 @@ func seedCopy(cfg ViewConfig, db *level, topics *topicManager, from *origin, tp 
 		err = seed(db, func(q remote.Query) (remote.Answer, error) {
 			q.Table, q.Partition, q.Origin, q.Since = tp.topic, tp.partition, originName(from.identity), stable-1
 			return in.ask(ctx, q)
-		}, func() (int64, error) { return topics.lookUp(tp.topic, tp.partition, topics.adm.ListEndOffsets) })
+		}, func(a remote.Answer) error {
+			end, err := topics.lookUp(tp.topic, tp.partition, topics.adm.ListEndOffsets)
+			if err != nil {
+				return err
+			}
+			return verifySeed(a, end, from.verify)
+		})
 	}
 	if err != nil && ctx.Err() == nil {
 		log.Warn("no instance could send the table; reading it from Kafka", "partition", tp.partition, "error", err)
@@ -50,9 +56,8 @@ func seedCopy(cfg ViewConfig, db *level, topics *topicManager, from *origin, tp 
 // changelog from there repeats every change that the pages may or may not have, and that happens before the partition
 // counts as recovered.
 //
-// It fails if the rows are ahead of the changelog's end. After Kafka was put back to a snapshot, an instance has the
-// lost rows until it notices that.
-func seed(db *level, ask func(remote.Query) (remote.Answer, error), logEnd func() (int64, error)) error {
+// The first and the last page must pass verify.
+func seed(db *level, ask func(remote.Query) (remote.Answer, error), verify func(remote.Answer) error) error {
 	began := event.UnixMilli(time.Now().UnixMilli())
 	if err := db.Put(metaAhead, []byte("0"), nil); err != nil { // without an offset, this marks the copy as incomplete
 		return err
@@ -62,6 +67,12 @@ func seed(db *level, ask func(remote.Query) (remote.Answer, error), logEnd func(
 		a, err := ask(q)
 		if err != nil {
 			return err
+		}
+		isLast := !a.More && len(a.Rows) < q.Limit
+		if q.Key == "" || isLast {
+			if err := verify(a); err != nil {
+				return err
+			}
 		}
 		if ahead = max(ahead, a.Offset); q.Key == "" {
 			q.Offset = a.Offset // no later page may be older
@@ -75,13 +86,7 @@ func seed(db *level, ask func(remote.Query) (remote.Answer, error), logEnd func(
 		for i, r := range a.Rows {
 			key = putRow(batch, key, r.Key, valueOf(a.Rows[i:]))
 		}
-		if !a.More && len(a.Rows) < q.Limit {
-			if end, err := logEnd(); err != nil {
-				return err
-			} else if ahead >= end {
-				return fmt.Errorf("%w: the instance has offset %d, and the changelog ends at %d", client.ErrHistoryLost,
-					ahead, end)
-			}
+		if isLast {
 			batch.Put(metaAhead, strconv.AppendInt(nil, ahead, 10))
 			return db.write(batch, q.Offset, began)
 		}
@@ -90,4 +95,18 @@ func seed(db *level, ask func(remote.Query) (remote.Answer, error), logEnd func(
 		}
 		q.Key = a.Rows[len(a.Rows)-1].Key + "\x00"
 	}
+}
+
+// verifySeed fails if a page has rows that the changelog has lost. After Kafka was put back to a snapshot, an instance
+// has such rows until it notices that. If it was frozen, the changelog may have grown past them again.
+func verifySeed(a remote.Answer, logEnd int64, verify func(client.Proof) error) error {
+	if a.Offset >= logEnd {
+		return fmt.Errorf("%w: the instance has offset %d, and the changelog ends at %d", client.ErrHistoryLost,
+			a.Offset, logEnd)
+	}
+	var proof client.Proof
+	if err := proof.UnmarshalText([]byte(a.Proof)); err != nil {
+		return err
+	}
+	return verify(proof)
 }

@@ -5,6 +5,9 @@ import (
 	"fmt"
 	"log/slog"
 	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/topology/client"
 	"weir/topology/remote"
@@ -12,6 +15,9 @@ import (
 
 // seedLogEnd is the end of the changelog in these tests.
 const seedLogEnd = 100
+
+// overwritten is a record that the changelog has lost. Another one has its offset now.
+var overwritten = &kgo.Record{Offset: seedLogEnd / 2, Timestamp: time.UnixMilli(1), Value: []byte("lost")}
 
 // seeded seeds a new database from an instance, and calls between after each page.
 func seeded(t *testing.T, from *instance, between func() error) (*level, error) {
@@ -29,7 +35,14 @@ func seeded(t *testing.T, from *instance, between func() error) (*level, error) 
 		q.Origin = from.store.origin
 		a, err := from.store.answer(q)
 		return a, errors.Join(err, between())
-	}, func() (int64, error) { return seedLogEnd, nil })
+	}, func(a remote.Answer) error {
+		return verifySeed(a, seedLogEnd, func(p client.Proof) error {
+			if p.Offset() == overwritten.Offset {
+				return client.ErrHistoryLost
+			}
+			return nil
+		})
+	})
 }
 
 func TestSeededCopyReadsOnFromItsOldestPage(t *testing.T) {
@@ -79,5 +92,14 @@ func TestRowsThatTheChangelogHasLostAreNoSeed(t *testing.T) {
 	why, _ := (&origin{identity: []byte("1 cluster topic"), end: 2 * seedLogEnd}).outdated(db.DB, db.path)
 	if !errors.Is(err, client.ErrHistoryLost) || why == "" {
 		t.Errorf("got %v and %q, want an error and a copy that is rebuilt", err, why)
+	}
+}
+
+func TestLostRowsAreNoSeedOnceTheChangelogHasGrownPastThem(t *testing.T) {
+	owner := startInstance(t, false)
+	owner.has("m-1", "lost", overwritten.Offset)
+	owner.store.proof = client.ProofOf(overwritten)
+	if _, err := seeded(t, owner, func() error { return nil }); !errors.Is(err, client.ErrHistoryLost) {
+		t.Errorf("got %v", err)
 	}
 }

@@ -27,6 +27,7 @@ type Answer struct {
 	Rows    []Row  // sorted by key
 	More    bool   // the rows were cut short, because they were too large or too many for one answer
 	Offset  int64  // the rows include all changes up to this changelog offset
+	Proof   string // of a page: a client.Proof of the instance's rows, as text; earlier versions send none
 }
 
 // Row is a row of a table.
