@@ -25,8 +25,8 @@ type forecaster interface {
 	stored(ctx context.Context, ids []string) (storedOrders, error)
 }
 
-// storedOrders says what weir has under some order ids.
-type storedOrders struct {
+// storedOrders says what weir has under some order ids. It is an alias, so that the API's schema keeps its name.
+type storedOrders = struct {
 	Totals []Totals `json:"totals"`
 	Erased []string `json:"erased,omitempty" doc:"ids without an order, whose erased order an undo has removed"`
 }

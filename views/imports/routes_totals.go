@@ -35,7 +35,7 @@ func (s *Routes) registerCounted(r route.Router) {
 			route.SetAuditDetail(ctx, fmt.Sprintf("totals of %d orders", len(in.Body.IDs)))
 			out := &orderTotalsOutput{}
 			var err error
-			out.Body.storedOrders, err = destination{s}.stored(ctx, in.Body.IDs)
+			out.Body, err = destination{s}.stored(ctx, in.Body.IDs)
 			return out, err
 		})
 	route.Add(r, access.Viewer, route.Op{ID: "match-orders", Path: "POST /v1/order-matches", Tag: "orders",
@@ -78,7 +78,7 @@ type orderTotalsInput struct {
 }
 
 type orderTotalsOutput struct {
-	Body struct{ storedOrders }
+	Body storedOrders
 }
 
 // destination lets an import reach this server without HTTP. It checks no roles.
@@ -146,18 +146,14 @@ func (d destination) Totals(ctx context.Context, ids []string) ([]Totals, error)
 func (d destination) stored(_ context.Context, ids []string) (storedOrders, error) {
 	all := storedOrders{Totals: []Totals{}}
 	err := d.eachRow(ids, func(i int, row *table.Order) error {
-		all.add(ids[i], row)
+		if !row.IsVacated() {
+			all.Totals = append(all.Totals, TotalsOf(ids[i], row)...)
+		} else if orders.IsErased(row) {
+			all.Erased = append(all.Erased, ids[i])
+		}
 		return nil
 	})
 	return all, err
-}
-
-func (s *storedOrders) add(id string, row *table.Order) {
-	if !row.IsVacated() {
-		s.Totals = append(s.Totals, TotalsOf(id, row)...)
-	} else if orders.IsErased(row) {
-		s.Erased = append(s.Erased, id)
-	}
 }
 
 // Match implements imports.Matcher.
