@@ -232,8 +232,12 @@ func (t *table) withoutAmounts(m *join.Mapping) {
 		field = "total"
 	}
 	m.Columns[field] = c.name
+	choices := []string{field + "=" + c.name}
+	if field == "items.total" && t.fields["items.quantity"] != nil {
+		choices = append(choices, "items.price="+c.name)
+	}
 	t.askColumn("No column of "+t.Table.Name+" is named like a sales amount. Which one has what the customer was charged?",
-		field+"="+c.name, "total=")
+		append(choices, "total=")...)
 }
 
 // mapLineID keeps the id of a line only if rows that share it are the same line. If the only rows that share an order

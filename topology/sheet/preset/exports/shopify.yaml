@@ -142,14 +142,15 @@ notes:
     text: Some orders have a refund, but aren't marked as paid. They count as captured for what was refunded.
   - where: {Financial Status: [paid, partially_refunded]}
     except: {amount owed: [""]}
-    text: Some orders are marked as paid, but have an Outstanding Balance. That part doesn't count as captured.
+    text: Some orders are marked as paid, but have an Outstanding Balance. That part counts in Sales, but not as
+      captured.
   - where: {Financial Status: [paid], amount owed: [""]}
     except: {Outstanding Balance: ["", "0", "0.0", "0.00", "0,00", "-*"]}
     text: Some orders are marked as paid, but their whole total is outstanding, as when an app creates them. They
       count as captured.
-  - where: {Lineitem name: ["*gift card*", "*giftcard*", "*gift certificate*"]}
+  - where: {Lineitem name: ["*gift card*", "*giftcard*", "*gift certificate*", "*voucher*"]}
     text: The export doesn't mark gift cards, so those that you sold count in Sales, unlike in Shopify's reports. A
-      connection to Shopify tells them apart.
+      connection to Shopify knows them, or you can name them in the setting stored_value.
   - where: {Payment Method: ["*gift*card + *", "* + gift*card", "*store*credit + *", "* + *store*credit"]}
     text: Some orders were partly paid with a gift card or store credit. Only the transaction history says how much.
       Without it, the whole payment counts for the other method.
