@@ -123,6 +123,7 @@ func readWooCommerce(body []byte, s *Settings) ([]record, error) {
 		records = []record{o.deleted(cmp.Or(o.Checked, o.Modified))}
 	default:
 		o.findTenders()
+		o.includeCardTax()
 		records = o.events(s, now)
 	}
 	return o.inStore(records, s), nil

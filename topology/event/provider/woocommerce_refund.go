@@ -22,6 +22,7 @@ type wooRefund struct {
 		ProductID text    `json:"product_id"`
 		Quantity  text    `json:"quantity"` // 0 if only money went back
 		Total     text    `json:"total"`    // without tax
+		Tax       text    `json:"total_tax"`
 		Meta      wooMeta `json:"meta_data"`
 	} `json:"line_items"`
 }
@@ -38,6 +39,19 @@ func (r *wooRefund) items(currency text) (items []item) {
 		items = append(items, it)
 	}
 	return items
+}
+
+// includeTaxOf makes the tax that the refund has for one of the order's lines part of that line's amount.
+func (r *wooRefund) includeTaxOf(lineID, currency text) {
+	for i := range r.Items {
+		line := &r.Items[i]
+		tax := toMinor(line.Tax, currency)
+		if tax == 0 || line.Meta.get("_refunded_item_id") != lineID {
+			continue
+		}
+		line.Total = fromMinor(toMinor(line.Total, currency)+tax, currency)
+		r.Tax = fromMinor(toMinor(r.breakdown(currency).Tax, currency)-tax, currency)
+	}
 }
 
 // line returns one of the order's lines. Its price is after discounts and without tax. If a payment provider may report

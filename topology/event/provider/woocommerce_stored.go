@@ -74,17 +74,48 @@ func (o *wooOrder) method() text {
 
 // kindOf returns gift_card for a line that buys a gift card or tops up a wallet, and otherwise "".
 func (o *wooOrder) kindOf(line *wooLine) text {
-	// A card whose spending doesn't show must stay a sale, or its money would never be one.
-	showsPW := o.PWCards != nil || event.MarkedMethod(wooUnlistedMethod) != ""
-	isCard := line.Meta.has("wc_gc_giftcard_amount") || line.Meta.has("_ywgc_amount") ||
-		showsPW && line.Meta.has("pw_gift_card_amount")
 	// Wallets mark only the order, and only after its payment. Until then, their products' default names must do.
 	isTopUp := line.Name == "Wallet Topup" || line.Name == "Rechargeable Wallet Product" ||
 		len(o.Items) == 1 && (o.Meta.has("_wc_wallet_purchase_credited") || o.Meta.has("wps_wallet_recharge_order"))
-	if isCard || isTopUp {
+	if o.isCard(line) || isTopUp {
 		return event.LineGiftCard
 	}
 	return ""
+}
+
+// isCard reports whether a line buys a gift card. One whose spending doesn't show must stay a sale, or its money would
+// never be one.
+func (o *wooOrder) isCard(line *wooLine) bool {
+	showsPW := o.PWCards != nil || event.MarkedMethod(wooUnlistedMethod) != ""
+	return line.Meta.has("wc_gc_giftcard_amount") || line.Meta.has("_ywgc_amount") ||
+		showsPW && line.Meta.has("pw_gift_card_amount")
+}
+
+// includeCardTax makes the tax on gift cards part of their price, in the order and in its refunds. A card is worth its
+// price with tax, and all of that becomes a sale when it is spent. A wallet is credited without the tax.
+func (o *wooOrder) includeCardTax() {
+	for i := range o.Items {
+		line := &o.Items[i]
+		tax := toMinor(line.Tax, o.Currency)
+		if tax <= 0 || !o.isCard(line) {
+			continue
+		}
+		o.setLineTotal(line, toMinor(line.Total, o.Currency)+tax)
+		line.Tax = ""
+		o.Tax = fromMinor(toMinor(o.Tax, o.Currency)-tax, o.Currency)
+		for k := range o.Refunds {
+			o.Refunds[k].includeTaxOf(line.ID, o.Currency)
+		}
+	}
+}
+
+// setLineTotal gives a line the price at which its units add up to an amount.
+func (o *wooOrder) setLineTotal(line *wooLine, minor int64) {
+	const moreDecimals, scale = 4, 10_000 // so that a unit's price gives the line's amount back
+	if units, _ := line.Quantity.integer(); units > 0 {
+		digits, _ := event.Exponent(string(o.Currency))
+		line.Price = text(event.AppendMajor(nil, event.Share(minor, scale, units), digits+moreDecimals))
+	}
 }
 
 // markedFees returns a line for each fee that the shop has marked, because plugins add tips as fees.
@@ -129,12 +160,13 @@ func (o *wooOrder) findTenders() {
 }
 
 // addCard adds a gift card's payment. Plugins restore the card's balance when the order is refunded or cancelled.
+// YITH and PW also do if it fails after its payment.
 func (o *wooOrder) addCard(key, method text, minor int64) {
 	if minor <= 0 {
 		return
 	}
 	t := tender{key: key, method: method, minor: minor}
-	if o.Status == "refunded" || o.Status == "cancelled" {
+	if o.Status == "refunded" || o.Status == "cancelled" || o.Status == "failed" && len(o.GiftCards) == 0 {
 		t.returns = []tenderReturn{{id: key, at: o.refundedAt(), minor: minor}}
 	}
 	o.tenders = append(o.tenders, t)
@@ -216,7 +248,6 @@ func (o *wooOrder) takeCoupons() {
 
 // raiseLines gives an amount back to the lines, in proportion to their discounts.
 func (o *wooOrder) raiseLines(minor int64) {
-	const moreDecimals, scale = 4, 10_000 // so that a unit's price gives the line's amount back
 	discountOf := func(line *wooLine) int64 {
 		return max(0, toMinor(line.Subtotal, o.Currency)-toMinor(line.Total, o.Currency))
 	}
@@ -224,15 +255,13 @@ func (o *wooOrder) raiseLines(minor int64) {
 	for i := range o.Items {
 		whole += discountOf(&o.Items[i])
 	}
-	digits, _ := event.Exponent(string(o.Currency))
 	for i := 0; i < len(o.Items) && whole > 0; i++ {
 		line := &o.Items[i]
 		soFar += discountOf(line)
 		part := event.Share(min(minor, whole), soFar, whole) - given
 		given += part
-		if units, _ := line.Quantity.integer(); units > 0 && part > 0 {
-			price := event.Share(toMinor(line.Total, o.Currency)+part, scale, units)
-			line.Price = text(event.AppendMajor(nil, price, digits+moreDecimals))
+		if part > 0 {
+			o.setLineTotal(line, toMinor(line.Total, o.Currency)+part)
 		}
 	}
 }

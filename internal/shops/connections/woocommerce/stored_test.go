@@ -53,9 +53,13 @@ func TestStoredValueIsASaleWhenItIsSpent(t *testing.T) {
 		wallet    = `,"total":"30.00","fee_lines":[{"id":2,"name":"Via wallet","total":"-20.00"}]`
 		refunded  = `,"status":"refunded"`
 		cancelled = `,"status":"cancelled"`
-		bought    = "0 [bacs:5000]"
-		byCard    = "5000 [bacs:3000 gift_card:2000]"
-		byWallet  = "5000 [bacs:3000 store_credit:2000]"
+		taxedCard = `,"total_tax":"7.98","line_items":[{"id":1,"product_id":9,"name":"Card","quantity":1,"price":42.02,` +
+			`"subtotal":"42.02","total":"42.02","total_tax":"7.98","meta_data":[{"key":"_ywgc_amount","value":"50"}]}]`
+		cardRefund = `,"refunds":[{"id":7,"total":"-25.00","total_tax":"-3.99","line_items":[{"product_id":9,"quantity":0,` +
+			`"total":"-21.01","total_tax":"-3.99","meta_data":[{"key":"_refunded_item_id","value":"1"}]}]}]`
+		bought   = "0 [bacs:5000]"
+		byCard   = "5000 [bacs:3000 gift_card:2000]"
+		byWallet = "5000 [bacs:3000 store_credit:2000]"
 	)
 	marks := event.StoredValue{TipProducts: []string{"Tip*"}, GiftCardMethods: []string{"unlisted"},
 		StoreCreditMethods: []string{"coupon:credit-*"}}
@@ -68,6 +72,10 @@ func TestStoredValueIsASaleWhenItIsSpent(t *testing.T) {
 		{"a gift card is bought", []string{line("Card", "wc_gc_giftcard_amount")}, bought, false},
 		{"and refunded", []string{line("Card", "wc_gc_giftcard_amount"), refund("50") + refunded}, "0 [bacs:0]", false},
 		{"YITH's is bought", []string{line("Card", "_ywgc_amount")}, bought, false},
+		{"a card is worth its price with tax", []string{taxedCard}, bought, false},
+		{"also if a part of it is refunded", []string{taxedCard, cardRefund}, "0 [bacs:2500]", false},
+		{"a wallet is credited without the tax", []string{strings.NewReplacer(`"Card"`, `"Wallet Topup"`,
+			"_ywgc_amount", "").Replace(taxedCard)}, "798 [bacs:5000]", false},
 		{"PW Pro's is bought", []string{line("Card", "pw_gift_card_amount") + `,"pw_gift_cards_redeemed":[]`},
 			bought, false},
 		{"PW's is bought, and its spending won't show", []string{line("Card", "pw_gift_card_amount")},
@@ -98,6 +106,8 @@ func TestStoredValueIsASaleWhenItIsSpent(t *testing.T) {
 		{"a full refund", []string{card, refund("30") + refunded}, "0 [bacs:0 gift_card:0]", false},
 		{"a cancellation", []string{card, cancelled}, "3000 [bacs:3000 gift_card:0]", false},
 		{"that is taken back", []string{card, cancelled, `,"status":"processing"`}, byCard, false},
+		{"YITH's gets its part back if the order fails", []string{`,"total":"30.00"` +
+			meta("_ywgc_applied_gift_cards_totals", "20"), `,"status":"failed"`}, "3000 [bacs:3000 gift_card:0]", false},
 		{"TeraWallet refunds its share", []string{wallet, refund("15") + meta("_woo_wallet_partial_refunded_total", "10")},
 			"2500 [bacs:1500 store_credit:1000]", false},
 		{"a wallet gets all back", []string{wallet, meta("_wps_wallet_partial_payment_refunded", "1")},
