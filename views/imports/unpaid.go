@@ -1,6 +1,7 @@
 package imports
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -9,6 +10,7 @@ import (
 	"weir/topology/event"
 	"weir/topology/sheet/detect"
 	"weir/topology/sheet/join"
+	"weir/topology/spelling"
 )
 
 // Sales counts paid orders, but many exports list sales without a word about payment.
@@ -203,6 +205,10 @@ func (u *Understanding) foreseeSales() {
 	}
 	var unpaid []string
 	takes, hasSales := takenBy(u.match), false
+	if u.match == nil { // nothing says that the shop has kept the money for goods that came back
+		takes = func(g *crosscheck.OrderGroup) bool { return !g.IsReturned }
+		u.noteReturnedSales()
+	}
 	for _, sum := range u.Preview.Money {
 		if sum.Kind != moneyKinds[0] {
 			continue
@@ -230,6 +236,19 @@ func (u *Understanding) foreseeSales() {
 			". Were they paid?",
 		Options: []Option{yes, {Flag: yes.Flag, Answer: acceptUnpaid, Summary: "leave them out of Sales",
 			Samples: []string{}}}}
+}
+
+// noteReturnedSales says which returned orders count in Sales because of --accept paid, and how to leave them out.
+func (u *Understanding) noteReturnedSales() {
+	isSale := func(g *crosscheck.OrderGroup) bool { return g.IsReturned && g.IsPaid && g.Refunded == 0 }
+	for _, c := range u.Statuses {
+		if u.AssumesPaid && hasAny(c.Steps, join.Returned) && !hasAny(c.Steps, join.Paid) && u.hasGroup(&c, isSale) {
+			answer := u.statusAnswer(&c, append([]string{noStep}, c.Steps...)...)
+			u.Preview.Notes = append(u.Preview.Notes, fmt.Sprintf("orders with the status %q count in Sales although "+
+				"they came back, because the files show no refund. To leave them out, pass --status %s", c.Value,
+				spelling.ShellWord(answer)))
+		}
+	}
 }
 
 // asksIfPaid reports whether the question in Unpaid has no answer yet.

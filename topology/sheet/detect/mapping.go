@@ -76,7 +76,8 @@ func (t *table) build(tables []*table) {
 	t.trimMethods(&m)
 	if id := t.fields["order_id"]; id != nil && id.rounded != "" && m.Columns["order_id"] == id.name {
 		t.LeftOut = fmt.Sprintf("a spreadsheet has rounded the ids in %s, as in %s, so orders can't be told apart. "+
-			"Export the file again, and don't save it in a spreadsheet", id.name, id.rounded)
+			"Export the file again, and don't save it in a spreadsheet. If each row is an order: --column order_id=",
+			id.name, id.rounded)
 	}
 	if t.LeftOut != "" {
 		return
