@@ -139,7 +139,8 @@ func (a *app) undoImport(ctx context.Context, from *imports.Remote, id string, w
 			return fmt.Errorf("%w\nthe request is stored, and weir finishes it whenever it runs", err)
 		}
 		if u := r.Undo; u != nil && r.State != imports.StateUndone {
-			progress.show("undoing", cmp.Or(u.Problem, fmt.Sprintf("%d of %d orders", u.Removed+u.Remaining, r.Orders)))
+			done := min(u.Removed+u.Remaining, r.Orders) // an undo also counts the orders that its import has replaced
+			progress.show("undoing", cmp.Or(u.Problem, fmt.Sprintf("%d of %d orders", done, r.Orders)))
 		}
 	}
 	if isJSON {

@@ -123,13 +123,22 @@ func (im *importing) begin(ctx context.Context) (*census, error) {
 		return nil, err
 	}
 	if err := im.enter(ctx); err != nil {
-		return nil, fmt.Errorf("%w\nthe import has sent none of its orders; run it again", err)
+		return nil, im.stoppedEarly(err)
 	}
 	before, err := im.count(ctx, nil)
 	if err != nil {
-		return nil, fmt.Errorf("%w\nthe import has sent none of its orders; run it again", err)
+		return nil, im.stoppedEarly(err)
 	}
 	return before, nil
+}
+
+// stoppedEarly adds to an error what it means that the import has ended before its first order.
+func (im *importing) stoppedEarly(err error) error {
+	if im.plan.outlook != nil && im.plan.outlook.Replaced > 0 {
+		return fmt.Errorf("%w\nthe import has sent none of its orders, but may have removed those that they replace; "+
+			"run it again, or undo it", err)
+	}
+	return fmt.Errorf("%w\nthe import has sent none of its orders; run it again", err)
 }
 
 // lagLimit returns the backlog at which sending pauses. It is larger if weir is known to have no recent orders.
