@@ -126,6 +126,30 @@ func TestAnErasureRenamesOrdersWhoseIDNamesTheCustomer(t *testing.T) {
 	s.wantFigures(asBefore)
 	wantNoTrace()
 
+	// If the old ids come back, the next erasure keeps those orders beside the renamed ones.
+	s.accepted(http.MethodPost, "/v1/events", fmt.Sprintf(`{"id":"again","type":"order.created","order_id":"%s/%s",`+
+		`"time":%d,"currency":"EUR","amount":"9.00","customer_id":%[2]q}`, placed(3), customer,
+		s.today.AddDate(0, 0, -3).UnixMilli()))
+	s.archive(placed(300)+"/"+customer, s.today.AddDate(0, 0, -300))
+	s.keptUp()
+	s.eventually("the orders aren't counted", func() string {
+		before = s.figures()
+		pairs := maps.Clone(before)
+		maps.DeleteFunc(pairs, func(key, value string) bool {
+			return !strings.HasPrefix(key, "orders?by=currency&source=facts") || value != "2 2"
+		})
+		if len(pairs) != 2 {
+			return fmt.Sprint(before)
+		}
+		return ""
+	})
+	receipt = weir(t, invocation{args: []string{"forget", "customer", customer, "--trim-alerts", "--brokers", s.kafka}})
+	if receipt.code != 0 || strings.Contains(receipt.out, "the ids of") {
+		t.Fatalf("exit code %d\n%s%s", receipt.code, receipt.out, receipt.err)
+	}
+	wantNoTrace()
+	s.wantFigures(asBefore)
+
 	s.kill()
 	s.start()
 	s.wantFigures(asBefore)

@@ -10,8 +10,8 @@ import (
 )
 
 // Earlier versions made the ids of some imported orders from their time and their buyer. An erasure gives such an order
-// another id in the same partition. Its events' ids contain the order's, so they change too, and with them the hashes by
-// which the groups recognize an event.
+// another id in the same partition. Its events' ids contain the order's, so they change too, and with them the hashes
+// by which the groups recognize an event.
 
 // Rename gives an order an id that doesn't name its customer.
 type Rename struct {

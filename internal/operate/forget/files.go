@@ -88,10 +88,7 @@ func (e *eraser) purgeDatabases(ctx context.Context, r *erasure.Request, partiti
 
 // purgeTopics makes the embedded broker compact the tables and overwrite deleted records in its files.
 func (e *eraser) purgeTopics(ctx context.Context, r *erasure.Request, topics []string, out *Receipt) error {
-	n, err := e.newRenamer(ctx, r)
-	if err != nil {
-		return err
-	}
+	n := e.newRenamer(r)
 	for _, topic := range topics {
 		erased := map[string]bool{}
 		isErased := r.InKey

@@ -2,12 +2,11 @@ package forget
 
 import (
 	"context"
-	"errors"
+	"crypto/rand"
 	"maps"
 	"slices"
 	"strings"
 
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/processors/orders"
@@ -26,26 +25,38 @@ type renamer struct {
 	partitions int32 // of the orders table
 }
 
-func (e *eraser) newRenamer(ctx context.Context, r *erasure.Request) (*renamer, error) {
-	spans, err := e.spans(ctx, e.cfg.Names().In(topology.TableOrders))
-	if errors.Is(err, kerr.UnknownTopicOrPartition) { // then there is no order to rename
-		return &renamer{r, 1}, nil
-	}
-	return &renamer{r, int32(len(spans))}, client.Diagnose(e.cfg.Kafka, err)
+func (e *eraser) newRenamer(r *erasure.Request) *renamer {
+	return &renamer{r, max(1, e.orderPartitions)}
 }
 
-// of returns how an order is renamed, without its events, or nil.
+// mayNameCustomer is a quick test that nearly all order ids fail.
+func mayNameCustomer(id, customer string) bool {
+	before, isAtEnd := strings.CutSuffix(id, customer)
+	return isAtEnd && strings.HasSuffix(before, "/") || strings.Contains(id, "/") && strings.Contains(id, "@")
+}
+
+// of returns how an order is renamed, or nil. The events are only known if the request has the rename.
 func (n *renamer) of(id string) *erasure.Rename {
-	// Parsing a time takes long, and nearly all ids fail this test.
-	last := id[strings.LastIndexByte(id, '/')+1:]
-	if last == id || !n.isCustomer(last, id) {
+	if rename := n.request.RenameOf(id); rename != nil && rename.From == id {
+		return rename
+	}
+	// Parsing a time takes long, so the customer is compared first.
+	customer, last := n.request.Customer, id[strings.LastIndexByte(id, '/')+1:]
+	if !mayNameCustomer(id, customer) || !strings.HasSuffix(id, customer) && !n.isCustomer(last, id) {
 		return nil
 	}
 	store, buyer := join.SplitBuyerID(id)
-	if buyer == "" {
+	if buyer == "" || !n.isCustomer(buyer, id) {
 		return nil
 	}
-	return &erasure.Rename{From: id, To: join.InStore(store, join.IDAfterErasure(store, id, n.partitions))}
+	return &erasure.Rename{From: id, To: join.InStore(store, join.IDAfterErasure(store, id, "", n.partitions))}
+}
+
+// toRandomID returns a rename for an order whose usual new id is taken. That happens if the old id has come back since
+// an earlier erasure, and neither order may replace the other.
+func (n *renamer) toRandomID(id string) *erasure.Rename {
+	store, _ := join.SplitBuyerID(id)
+	return &erasure.Rename{From: id, To: join.InStore(store, join.IDAfterErasure(store, id, rand.Text(), n.partitions))}
 }
 
 // isCustomer reports whether a part of an order's id is the customer's id or email address. An id such as 7 could also
@@ -61,19 +72,16 @@ func (n *renamer) isCustomer(part, orderID string) bool {
 // traceOrderIDs returns the request with the orders to rename. Alerts on such an order get a random name, like those
 // on a card, because their row can't leave its partition either.
 func (e *eraser) traceOrderIDs(ctx context.Context, r *erasure.Request, partitions []int32) (*erasure.Request, error) {
-	n, err := e.newRenamer(ctx, r)
-	if err != nil {
-		return nil, err
-	}
-	renames := map[string]*erasure.Rename{}
-	err = e.rows(ctx, topology.TableOrders, func(id string, stored []byte) {
+	n, renames, isLive := e.newRenamer(r), map[string]*erasure.Rename{}, map[string]bool{}
+	err := e.rows(ctx, topology.TableOrders, func(id string, stored []byte) {
 		if renames[id] == nil {
 			rename := n.of(id)
 			if rename == nil {
 				return
 			}
-			renames[id] = rename
+			renames[id] = &erasure.Rename{From: id, To: rename.To}
 		}
+		isLive[id] = stored != nil
 		for _, o := range ordersIn(stored) {
 			for _, entry := range slices.Concat(o.Entries, o.Labels) {
 				if events := &renames[id].Events; !slices.Contains(*events, entry.EventId) {
@@ -86,9 +94,24 @@ func (e *eraser) traceOrderIDs(ctx context.Context, r *erasure.Request, partitio
 		return r, err
 	}
 
+	isTaken := map[string]bool{}
+	for _, rename := range renames {
+		isTaken[rename.To] = false
+	}
+	if err := e.rows(ctx, topology.TableOrders, func(id string, stored []byte) {
+		if _, isNewID := isTaken[id]; isNewID {
+			isTaken[id] = stored != nil
+		}
+	}); err != nil {
+		return nil, err
+	}
+
 	var entities []string
 	var all []erasure.Rename
 	for _, id := range slices.Sorted(maps.Keys(renames)) {
+		if isLive[id] && isTaken[renames[id].To] {
+			renames[id].To = n.toRandomID(id).To
+		}
 		entities, all = append(entities, table.OrderEntity(id)), append(all, *renames[id])
 	}
 	with := r.With(r.Traces.Orders, entities, partitions...)
@@ -97,20 +120,23 @@ func (e *eraser) traceOrderIDs(ctx context.Context, r *erasure.Request, partitio
 	return with, nil
 }
 
-// renameArchived moves the archived orders whose id names the customer to their new ids, in one transaction.
-func (j *job) renameArchived(ctx context.Context, topic string) error {
-	n, err := j.newRenamer(ctx, j.request)
-	if err != nil {
-		return err
+// renameArchived moves archived orders to their new ids, in one transaction. It is given their latest records, by key.
+func (j *job) renameArchived(ctx context.Context, topic string, latest map[string]*kgo.Record) error {
+	if len(latest) == 0 {
+		return nil
 	}
-	latest := map[string]*kgo.Record{}
-	_, err = j.find(ctx, topic, func(record *kgo.Record) *kgo.Record {
-		if id, _, _ := orders.ParseArchived(record.Key, nil); n.of(id) != nil {
-			latest[string(record.Key)] = record
+	n, isTaken := j.newRenamer(j.request), map[string]bool{}
+	for key, old := range latest {
+		id, _, _ := orders.ParseArchived(old.Key, nil)
+		isTaken[n.of(id).In(key)] = false
+	}
+	_, err := j.find(ctx, topic, func(record *kgo.Record) *kgo.Record {
+		if _, isNewKey := isTaken[string(record.Key)]; isNewKey {
+			isTaken[string(record.Key)] = record.Value != nil
 		}
 		return record
 	})
-	if err != nil || len(latest) == 0 {
+	if err != nil {
 		return err
 	}
 	spans, err := j.spans(ctx, topic)
@@ -125,6 +151,9 @@ func (j *job) renameArchived(ctx context.Context, topic string) error {
 			continue
 		}
 		rename := n.of(id)
+		if isTaken[rename.In(key)] {
+			rename = n.toRandomID(id)
+		}
 		newKey := []byte(rename.In(key))
 		o.Number = rename.In(o.Number)
 		value, _ := o.MarshalVT() // an order that was decoded can be encoded

@@ -24,6 +24,8 @@ type eraser struct {
 	adm      *kadm.Client
 	requests *Requests
 	writer   *kgo.Client // transactional producer; see eraser.open
+
+	orderPartitions int32 // of the orders table
 }
 
 // Options holds the command's flags.
@@ -63,6 +65,7 @@ func Run(ctx context.Context, cfg *configs.Config, customer string, o Options, l
 	if err != nil {
 		return nil, err
 	}
+	e.orderPartitions = partitions[cfg.Names().In(topology.TableOrders)]
 	var counts []int32
 	for _, table := range e.tables(func(g topology.Group) bool { return g.Key == topology.EntityKey }) {
 		if count := partitions[table]; count > 0 {

@@ -69,9 +69,7 @@ func (e *eraser) sources(ctx context.Context, r *erasure.Request, out *Receipt) 
 func (e *eraser) anonymizeSources(ctx context.Context, r *erasure.Request, inputs []configs.Input, out *Receipt,
 ) (foreign []string, err error) {
 	s := newSourceEraser(r)
-	if s.renamer, err = e.newRenamer(ctx, r); err != nil {
-		return nil, err
-	}
+	s.renamer = e.newRenamer(r)
 	if err := e.rows(ctx, topology.TableOrders, s.noteRow); err != nil {
 		return nil, err
 	}

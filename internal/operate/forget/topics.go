@@ -141,17 +141,26 @@ func (j *job) assessments(ctx context.Context, topic string) error {
 
 // archived gives the customer's expired orders the same random name as the others, so that cohorts don't change.
 func (j *job) archived(ctx context.Context, topic string) error {
-	if err := j.renameArchived(ctx, topic); err != nil {
-		return err
-	}
-	return j.overwrite(ctx, topic, func(record *kgo.Record) *kgo.Record {
-		_, o, err := orders.ParseArchived(record.Key, record.Value)
-		if err != nil || o == nil || !orders.EraseArchived(j.request, o) {
+	n, toRename := j.newRenamer(j.request), map[string]*kgo.Record{}
+	err := j.overwrite(ctx, topic, func(record *kgo.Record) *kgo.Record {
+		id, o, err := orders.ParseArchived(record.Key, record.Value)
+		if err != nil || o == nil {
+			delete(toRename, string(record.Key))
+			return nil
+		}
+		if n.of(id) != nil {
+			toRename[string(record.Key)] = record
+		}
+		if !orders.EraseArchived(j.request, o) {
 			return nil
 		}
 		value, _ := o.MarshalVT() // an order that was decoded can be encoded
 		return &kgo.Record{Topic: topic, Partition: record.Partition, Key: record.Key, Value: value}
 	})
+	if err != nil {
+		return err
+	}
+	return j.renameArchived(ctx, topic, toRename)
 }
 
 // learned deletes the results of the weekly search that may quote one of the customer's values.

@@ -119,7 +119,9 @@ func (e *eraser) trace(
 	ctx context.Context, r *erasure.Request, partitions []int32,
 ) (with *erasure.Request, shared []string, err error) {
 	t, earlier := newTraces(r), cmp.Or(r.Traces, new(erasure.Traces))
+	mayRename := false
 	if err := e.rows(ctx, topology.TableOrders, func(id string, stored []byte) {
+		mayRename = mayRename || mayNameCustomer(id, r.Customer)
 		t.ownOrders(id, stored)
 		t.erasedOrders(id, stored)
 	}); err != nil {
@@ -163,8 +165,11 @@ func (e *eraser) trace(
 	}
 	with = r.With(slices.Sorted(maps.Keys(t.orders)), slices.Sorted(maps.Keys(t.values)), partitions...)
 	maps.Copy(with.Traces.Names, earlier.Names)
-	if with, err = e.traceOrderIDs(ctx, with, partitions); err != nil {
-		return nil, nil, err
+	with.Traces.Renames = earlier.Renames
+	if mayRename {
+		if with, err = e.traceOrderIDs(ctx, with, partitions); err != nil {
+			return nil, nil, err
+		}
 	}
 	return with, slices.Compact(shared), e.traceAlerts(ctx, with)
 }

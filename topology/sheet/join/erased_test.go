@@ -13,6 +13,7 @@ func TestOnlyAnIDOfATimeAndABuyerIsSplit(t *testing.T) {
 		"3/10/2026 9:05 AM/Ann Lee":           {"", "Ann Lee"},
 		"10/03/2026/10:00/7":                  {"", "7"},
 		"outlet:2026-03-10 10:00/c-7":         {"outlet", "c-7"},
+		"10/03/2026/10:00/ACME/7":             {"", "ACME/7"},
 		"2026/7":                              {},
 		"45609/7":                             {},
 		"INV/2026/00007":                      {},
@@ -27,7 +28,7 @@ func TestOnlyAnIDOfATimeAndABuyerIsSplit(t *testing.T) {
 func TestARenamedOrderStaysInItsPartition(t *testing.T) {
 	const former = "outlet:2026-03-10 10:00/c-7"
 	for partitions := int32(1); partitions <= 64; partitions++ {
-		id := InStore("outlet", IDAfterErasure("outlet", former, partitions))
+		id := InStore("outlet", IDAfterErasure("outlet", former, "", partitions))
 		if !IsMadeUp(id) || client.Partition([]byte(id), partitions) != client.Partition([]byte(former), partitions) {
 			t.Errorf("with %d partitions, the new id is %s", partitions, id)
 		}

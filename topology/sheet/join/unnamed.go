@@ -157,7 +157,7 @@ func (r *Result) steadyID(id string, rows []*row) string {
 		return id
 	}
 	if _, buyer := SplitBuyerID(former); buyer != "" && r.options.Partitions > 0 {
-		erased := IDAfterErasure(r.options.Store, former, r.options.Partitions)
+		erased := IDAfterErasure(r.options.Store, former, "", r.options.Partitions)
 		r.formerIDs.add(nil, []byte(InStore(r.options.Store, erased)))
 		if r.options.KeptIDs[InStore(r.options.Store, erased)] {
 			return erased
