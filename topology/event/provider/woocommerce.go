@@ -3,7 +3,6 @@ package provider
 import (
 	"bytes"
 	"cmp"
-	"html"
 	"slices"
 	"strings"
 	"time"
@@ -211,7 +210,7 @@ func (o *wooOrder) created() record {
 	r.Breakdown = breakdown{rounded(o.Tax, o.Currency), rounded(o.ShippingTotal, o.Currency),
 		rounded(o.Discount, o.Currency)}
 	for _, line := range o.Items {
-		line.Name = text(html.UnescapeString(string(cmp.Or(line.Parent, line.Name))))
+		line.Name = line.productName()
 		it := o.line(line.item, line.Tax)
 		it.Kind = o.kindOf(&line)
 		r.Items = append(r.Items, it)

@@ -2,6 +2,7 @@ package provider
 
 import (
 	"cmp"
+	"html"
 	"regexp"
 	"slices"
 	"strconv"
@@ -97,7 +98,7 @@ func (o *wooOrder) includeCardTax() {
 	for i := range o.Items {
 		line := &o.Items[i]
 		tax := toMinor(line.Tax, o.Currency)
-		if tax <= 0 || !o.isCard(line) {
+		if tax <= 0 || !o.isCard(line) && !o.isMarkedAsCard(line) {
 			continue
 		}
 		o.setLineTotal(line, toMinor(line.Total, o.Currency)+tax)
@@ -107,6 +108,17 @@ func (o *wooOrder) includeCardTax() {
 			o.Refunds[k].includeTaxOf(line.ID, o.Currency)
 		}
 	}
+}
+
+// isMarkedAsCard reports whether a line is a gift card only because the shop has marked its product.
+func (o *wooOrder) isMarkedAsCard(line *wooLine) bool {
+	marked := event.MarkedKind(string(line.ProductID), string(line.productName()))
+	return marked == event.LineGiftCard && o.kindOf(line) == ""
+}
+
+// productName returns the name of the line's product, rather than that of its variation.
+func (line *wooLine) productName() text {
+	return text(html.UnescapeString(string(cmp.Or(line.Parent, line.Name))))
 }
 
 // setLineTotal gives a line the price at which its units add up to an amount.

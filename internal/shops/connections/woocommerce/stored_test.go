@@ -62,7 +62,7 @@ func TestStoredValueIsASaleWhenItIsSpent(t *testing.T) {
 		byWallet = "5000 [bacs:3000 store_credit:2000]"
 	)
 	marks := event.StoredValue{TipProducts: []string{"Tip*"}, GiftCardMethods: []string{"unlisted"},
-		StoreCreditMethods: []string{"coupon:credit-*"}}
+		StoreCreditMethods: []string{"coupon:credit-*"}, GiftCardProducts: []string{"Voucher"}}
 	for _, c := range []struct {
 		name     string
 		states   []string
@@ -74,6 +74,8 @@ func TestStoredValueIsASaleWhenItIsSpent(t *testing.T) {
 		{"YITH's is bought", []string{line("Card", "_ywgc_amount")}, bought, false},
 		{"a card is worth its price with tax", []string{taxedCard}, bought, false},
 		{"also if a part of it is refunded", []string{taxedCard, cardRefund}, "0 [bacs:2500]", false},
+		{"and so is one that the shop has marked", []string{strings.NewReplacer(`"Card"`, `"Voucher"`,
+			"_ywgc_amount", "").Replace(taxedCard)}, bought, true},
 		{"a wallet is credited without the tax", []string{strings.NewReplacer(`"Card"`, `"Wallet Topup"`,
 			"_ywgc_amount", "").Replace(taxedCard)}, "798 [bacs:5000]", false},
 		{"PW Pro's is bought", []string{line("Card", "pw_gift_card_amount") + `,"pw_gift_cards_redeemed":[]`},
