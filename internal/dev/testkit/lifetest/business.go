@@ -31,7 +31,8 @@ type setUp struct {
 	sent     int                // webhooks
 	dead     int64              // dead letters that an earlier version has left
 	past     *past
-	kept     int // how often that was compared
+	kept     int    // how often that was compared
+	lastStop string // the day on which weir was last stopped for long
 
 	isCorrecting bool // a step needs longer than the margin
 	// While one Stripe account is connected, weir lacks the payments of the others. Without any, the stores report those.
@@ -165,7 +166,7 @@ func (s *setUp) passTimeUntil(at time.Time) {
 	if !s.isCorrecting {
 		s.checkPast()
 	}
-	s.isCorrecting = false
+	s.isCorrecting, s.lastStop = false, time.Now().In(s.Zone).Format(time.DateOnly)
 	s.weir.stop()
 	time.Sleep(time.Until(at.Add(-margin)))
 	s.weir.start()
