@@ -69,6 +69,18 @@ func TestCellsAreReadAsEachProgramWritesThem(t *testing.T) {
 	}
 }
 
+func TestCellsThatRepeatTheirRowAreOneRow(t *testing.T) {
+	tables, err := open(t, withRows(`<row r="2"><c r="A2"><v>1</v></c></row><row r="2"><c r="B2"><v>10</v></c></row>`+
+		`<row r="3"><c r="A3"><v>2</v></c></row><row r="3"><c r="B3"><v>20</v></c></row>`+
+		`<row r="3"><c r="A3"><v>3</v></c><c r="B3"><v>30</v></c></row>`, nil))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, want := show(t, tables[0]), "id|value / 1|10 / 2|20 / 3|30"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 func TestALargeRowOfAWorkbookIsRefusedAlone(t *testing.T) {
 	long := `<c t="str"><v>` + strings.Repeat("a", maxRowBytes/2+1) + `</v></c>`
 	tables, err := open(t, withRows(`<row r="3">`+long+long+`</row><row><c><v>1</v></c></row>`, nil))

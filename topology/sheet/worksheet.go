@@ -13,7 +13,8 @@ type sheetRows struct {
 	*pass
 	ownsPass bool
 	xml      *part
-	above    int64 // rows to skip
+	above    int64    // rows to skip
+	ahead    rowStart // the row after the one that scan has read
 
 	line     int64        // of the row that scan has read
 	cells    []placedCell // its cells that have a value
@@ -23,6 +24,17 @@ type sheetRows struct {
 
 	merged []mergedRange // listed after the last row, so an earlier pass collects them
 }
+
+// rowStart describes a row element of which only the first tag inside has been read. Rows and cells needn't say where
+// they are, so the numbers may be 0.
+type rowStart struct {
+	isFound, hasContent bool
+	line                int64
+	column              int // of its first cell
+}
+
+// rowDepth is the depth of a row element in a sheet's XML.
+const rowDepth = 3
 
 type placedCell struct {
 	column int // counting from 0
@@ -62,17 +74,48 @@ func (s *sheetRows) next() (Row, error) {
 // scan reads the next row. It returns false at the end of the sheet or after an error.
 func (s *sheetRows) scan() bool {
 	x := s.xml
-	for isRow := false; !isRow; isRow = x.name() == "row" && x.depth == 3 {
-		if !x.next(0) {
-			return false
-		}
+	if !s.ahead.isFound && !s.findRow() {
+		return false
+	}
+	line := s.ahead.line
+	s.line, s.cells, s.width, s.size = max(line, s.line+1), s.cells[:0], 0, 0
+	// Some programs write each cell as a row of its own, and repeat the row's number.
+	for column := s.readCells(); s.findRow() && s.ahead.line == line && line > 0 && s.ahead.column > column; {
+		column = s.readCells()
+	}
+	// A few bytes of XML can refer to a long string, or to a column far to the right.
+	switch s.unpacked += int64(s.size + s.width); {
+	case s.unpacked > MaxFileBytes:
+		x.err = cmp.Or(x.err, errFileTooLarge)
+	case s.line > maxRows:
+		x.err = cmp.Or(x.err, fmt.Errorf("it has more than %d million rows; export shorter periods", maxRows/1_000_000))
+	}
+	return x.err == nil
+}
+
+// findRow moves to the next row element, and reports whether there is one.
+func (s *sheetRows) findRow() bool {
+	s.ahead = rowStart{}
+	for x := s.xml; !s.ahead.isFound && x.next(0); {
 		if !s.ownsPass {
 			s.addMerged()
 		}
+		if x.name() == "row" && x.depth == rowDepth {
+			s.ahead.isFound = true
+			s.ahead.line, _ = strconv.ParseInt(x.attribute("r"), 10, 64)
+			s.ahead.hasContent = x.next(rowDepth)
+			if s.ahead.hasContent {
+				s.ahead.column = columnOf(x.attribute("r"))
+			}
+		}
 	}
-	line, _ := strconv.ParseInt(x.attribute("r"), 10, 64) // rows and cells needn't say where they are
-	s.line, s.cells, s.width, s.size = max(line, s.line+1), s.cells[:0], 0, 0
-	for within, column := x.depth, 0; x.next(within); {
+	return s.ahead.isFound
+}
+
+// readCells adds the cells of the row element that findRow has found, and returns the column of the last.
+func (s *sheetRows) readCells() (column int) {
+	x := s.xml
+	for hasMore := s.ahead.hasContent; hasMore; hasMore = x.next(rowDepth) {
 		if x.name() != "c" {
 			continue
 		}
@@ -87,14 +130,7 @@ func (s *sheetRows) scan() bool {
 			s.cells, s.width = append(s.cells, placedCell{column - 1, text}), column
 		}
 	}
-	// A few bytes of XML can refer to a long string, or to a column far to the right.
-	switch s.unpacked += int64(s.size + s.width); {
-	case s.unpacked > MaxFileBytes:
-		x.err = cmp.Or(x.err, errFileTooLarge)
-	case s.line > maxRows:
-		x.err = cmp.Or(x.err, fmt.Errorf("it has more than %d million rows; export shorter periods", maxRows/1_000_000))
-	}
-	return x.err == nil
+	return column
 }
 
 // columnOf returns the column in a reference such as AB12, counting from 1, or 0 if it has none.
