@@ -53,8 +53,8 @@ export function place(nodes: api.PipelineNode[], available: number) {
   const all = [...boxes.values()]
   return {
     boxes,
-    width: Math.floor(Math.max(...all.map(b => b.x + b.width))),
-    height: Math.max(...all.map(b => b.y)) + NODE_HEIGHT,
+    width: Math.floor(Math.max(0, ...all.map(b => b.x + b.width))),
+    height: Math.max(0, ...all.map(b => b.y + NODE_HEIGHT)),
   }
 }
 
