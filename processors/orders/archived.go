@@ -106,7 +106,8 @@ func archivedEntry(e *table.Entry, ids serials) *table.Entry {
 		DeclineReason: e.DeclineReason, DisputeReason: e.DisputeReason, DisputeOutcome: e.DisputeOutcome,
 		Counted: e.Counted, Undone: e.Undone, Unanswered: e.Unanswered, NoAmount: e.NoAmount, NoTotal: e.NoTotal,
 		Summary: e.Summary, StatedMinor: e.StatedMinor, Presumed: e.Presumed, Attempt: e.Attempt,
-		Imported: e.Imported, TimeAssumed: e.TimeAssumed, Breakdown: e.Breakdown, Items: e.Items, Partial: e.Partial,
+		Standalone: e.Standalone,
+		Imported:   e.Imported, TimeAssumed: e.TimeAssumed, Breakdown: e.Breakdown, Items: e.Items, Partial: e.Partial,
 	}
 	if brand := e.Card.Network(); brand != "" {
 		a.Card = &table.Card{Brand: brand}

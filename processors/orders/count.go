@@ -20,6 +20,7 @@ func count(o *table.Order, c *change, in *Input, out *Output) {
 			}
 		}
 		observeDeclines(o, orderID, in, out)
+		countStandalone(o, orderID, in, out)
 		o.NextDueMs = unplacedDue(o, in)
 		return
 	}
@@ -217,6 +218,15 @@ func observeDeclines(row *table.Order, orderID string, in *Input, out *Output) {
 		if in.Rules != nil && event.Type(e.Type) == event.PaymentFailed && !e.Counted && !e.Observed {
 			e.Observed = true
 			observe(row, e, orderID, in, out)
+		}
+	}
+}
+
+// countStandalone counts the standalone refunds of an unknown order at once, because no order is expected for them.
+func countStandalone(row *table.Order, orderID string, in *Input, out *Output) {
+	for _, e := range row.Entries {
+		if e.Standalone && !e.Counted && standsAlone(e, in) {
+			contribute(row, e, orderID, in, out)
 		}
 	}
 }

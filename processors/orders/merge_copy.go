@@ -171,6 +171,7 @@ func mergeCopy(e, other *table.Entry, wins bool) {
 	e.Source, e.Reference = cmp.Or(first.Source, second.Source), cmp.Or(first.Reference, second.Reference)
 	e.Country, e.Reason = cmp.Or(first.Country, second.Country), cmp.Or(first.Reason, second.Reason)
 	e.ExpectedAtMs, e.Store = cmp.Or(first.ExpectedAtMs, second.ExpectedAtMs), cmp.Or(first.Store, second.Store)
+	e.Standalone = e.Standalone || other.Standalone
 	e.DeclineReason = cmp.Or(first.DeclineReason, second.DeclineReason)
 	e.DisputeReason = cmp.Or(first.DisputeReason, second.DisputeReason)
 	e.Card, e.Client = cmp.Or(first.Card, second.Card), cmp.Or(first.Client, second.Client)

@@ -197,7 +197,8 @@ func paymentEvent(e *table.Entry) event.Event {
 		CustomerID: e.CustomerId, EmailHash: e.EmailHash, EmailDomain: e.EmailDomain,
 		Currency: e.Currency, AmountMinor: statedAmount(e), HasAmount: !e.NoAmount,
 		PaymentID: e.Reference, Method: e.Source, DeclineCode: e.Reason, DeclineReason: e.DeclineReason,
-		CapturePresumed: e.Presumed, Dispute: event.Dispute{Reason: e.DisputeReason, Outcome: e.DisputeOutcome}}
+		Standalone: e.Standalone, CapturePresumed: e.Presumed,
+		Dispute: event.Dispute{Reason: e.DisputeReason, Outcome: e.DisputeOutcome}}
 	if part := partIn(&ev); part != nil {
 		*part = e.PartId
 	}

@@ -19,7 +19,7 @@ func AppendJSON(dst []byte, e *Event) []byte {
 	if fieldSpecs[fieldStore].of[of] {
 		w.text("store", e.Store)
 	}
-	if e.SnapshotAt != 0 || e.ImportedAt != 0 || e.ImportID != "" || e.TimeAssumed || e.Summary {
+	if e.SnapshotAt != 0 || e.ImportedAt != 0 || e.ImportID != "" || e.TimeAssumed || e.Summary || e.Standalone {
 		w.snapshot(e)
 	}
 	if of != shipments && of != inventory {
@@ -67,6 +67,7 @@ func (w *writer) snapshot(e *Event) {
 		w.text("import_id", e.ImportID)
 		w.flag("time_assumed", e.TimeAssumed)
 		w.flag("summary", e.Summary)
+		w.flag("standalone", e.Standalone)
 	})
 }
 

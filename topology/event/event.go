@@ -98,6 +98,8 @@ type Event struct {
 	// Summary means that the event reports how much has been captured, refunded or disputed so far, or how far the
 	// order's shipping has come, rather than one capture, refund, dispute or parcel.
 	Summary bool
+	// Standalone means that a refund belongs to the shop's sales even if its order is unknown, as a till's return does.
+	Standalone bool
 
 	CustomerID  string
 	Currency    string // ISO 4217, upper case

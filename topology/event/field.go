@@ -83,6 +83,7 @@ const (
 	fieldImportID
 	fieldTimeAssumed
 	fieldSummary
+	fieldStandalone
 
 	// These details become hashes, and are in no FieldSet either. See plain.go.
 	fieldEmail
@@ -287,6 +288,7 @@ var fieldSpecs = [fields]fieldSpec{
 	fieldImportID:    {"snapshot.import_id", formIdentity, everywhere},
 	fieldTimeAssumed: {"snapshot.time_assumed", formBool, withOrder},
 	fieldSummary:     {"snapshot.summary", formBool, [streams]bool{payments: true, shipments: true}},
+	fieldStandalone:  {"snapshot.standalone", formBool, ofPayments},
 
 	fieldEmail:             {"email", formPlain, withShopper},
 	fieldEmailDomain:       {"email_domain", formPlain, withShopper},
@@ -504,6 +506,8 @@ func (e *Event) flag(f field) *bool {
 		return &e.CapturePresumed
 	case fieldTimeAssumed:
 		return &e.TimeAssumed
+	case fieldStandalone:
+		return &e.Standalone
 	case fieldSummary:
 		return &e.Summary
 	}

@@ -41,7 +41,8 @@ func (p *Parser) readCovered(e *Event, w *walk, money *iso) {
 		for i := range p.lines {
 			s := &p.lines[i]
 			isSize := s.field == fieldItemQuantity || s.field == fieldItemRefundedAmount && e.Type == PaymentRefunded
-			if !isSize && s.field != fieldItemID && s.field != fieldItemProductID {
+			isKind := s.field == fieldItemKind && e.Standalone // otherwise the order's own line has it
+			if !isSize && !isKind && s.field != fieldItemID && s.field != fieldItemProductID {
 				continue
 			}
 			if raw, kind := w.lookup(s); kind != jsonscan.None {

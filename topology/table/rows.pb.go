@@ -1220,6 +1220,7 @@ type Entry struct {
 	Items          []*Item                `protobuf:"bytes,70,rep,name=items,proto3" json:"items,omitempty"`                                      // which of the order's lines a refund or parcel covers; none = unknown
 	Partial        bool                   `protobuf:"varint,71,opt,name=partial,proto3" json:"partial,omitempty"`                                 // of a delivery: some of the order's items had yet to leave
 	NoLines        bool                   `protobuf:"varint,72,opt,name=no_lines,json=noLines,proto3" json:"no_lines,omitempty"`                  // of an order.updated from a snapshot: it didn't say what the order's lines are
+	Standalone     bool                   `protobuf:"varint,73,opt,name=standalone,proto3" json:"standalone,omitempty"`                           // of a refund: it counts in sales even while its order is unknown
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1583,6 +1584,13 @@ func (x *Entry) GetPartial() bool {
 func (x *Entry) GetNoLines() bool {
 	if x != nil {
 		return x.NoLines
+	}
+	return false
+}
+
+func (x *Entry) GetStandalone() bool {
+	if x != nil {
+		return x.Standalone
 	}
 	return false
 }
@@ -5049,7 +5057,7 @@ const file_rows_proto_rawDesc = "" +
 	"\n" +
 	"session_id\x18\x03 \x01(\tR\tsessionId\x12\x1d\n" +
 	"\n" +
-	"user_agent\x18\x04 \x01(\tR\tuserAgent\"\xe1\v\n" +
+	"user_agent\x18\x04 \x01(\tR\tuserAgent\"\x81\f\n" +
 	"\x05Entry\x12\x17\n" +
 	"\aid_hash\x18\x01 \x01(\x06R\x06idHash\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\rR\x04type\x12\x13\n" +
@@ -5105,7 +5113,10 @@ const file_rows_proto_rawDesc = "" +
 	"\tbreakdown\x18* \x01(\v2\x15.weir.table.BreakdownR\tbreakdown\x12&\n" +
 	"\x05items\x18F \x03(\v2\x10.weir.table.ItemR\x05items\x12\x18\n" +
 	"\apartial\x18G \x01(\bR\apartial\x12\x19\n" +
-	"\bno_lines\x18H \x01(\bR\anoLines\"\xd5\x01\n" +
+	"\bno_lines\x18H \x01(\bR\anoLines\x12\x1e\n" +
+	"\n" +
+	"standalone\x18I \x01(\bR\n" +
+	"standalone\"\xd5\x01\n" +
 	"\tBreakdown\x12\x1b\n" +
 	"\ttax_minor\x18\x01 \x01(\x03R\btaxMinor\x12\x17\n" +
 	"\ahas_tax\x18\x02 \x01(\bR\x06hasTax\x12%\n" +

@@ -413,6 +413,7 @@ func (m *Entry) CloneVT() *Entry {
 	r.Breakdown = m.Breakdown.CloneVT()
 	r.Partial = m.Partial
 	r.NoLines = m.NoLines
+	r.Standalone = m.Standalone
 	if rhs := m.Omitted; rhs != nil {
 		tmpContainer := make([]string, len(rhs))
 		copy(tmpContainer, rhs)
@@ -2311,6 +2312,9 @@ func (this *Entry) EqualVT(that *Entry) bool {
 		return false
 	}
 	if this.NoLines != that.NoLines {
+		return false
+	}
+	if this.Standalone != that.Standalone {
 		return false
 	}
 	return string(this.unknownFields) == string(that.unknownFields)
@@ -5229,6 +5233,18 @@ func (m *Entry) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.Standalone {
+		i--
+		if m.Standalone {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x4
+		i--
+		dAtA[i] = 0xc8
 	}
 	if m.NoLines {
 		i--
@@ -9694,6 +9710,9 @@ func (m *Entry) SizeVT() (n int) {
 		n += 3
 	}
 	if m.NoLines {
+		n += 3
+	}
+	if m.Standalone {
 		n += 3
 	}
 	n += len(m.unknownFields)
@@ -15639,6 +15658,26 @@ func (m *Entry) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.NoLines = bool(v != 0)
+		case 73:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Standalone", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.Standalone = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -29234,6 +29273,26 @@ func (m *Entry) UnmarshalVTUnsafe(dAtA []byte) error {
 				}
 			}
 			m.NoLines = bool(v != 0)
+		case 73:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Standalone", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.Standalone = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

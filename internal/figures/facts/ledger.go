@@ -36,9 +36,10 @@ type change struct {
 	sales
 }
 
-// Sale is an amount that an order adds to Sales, in its currency. That of a refund is negative.
+// Sale is an amount that an order adds to Sales. That of a refund is negative.
 type Sale struct {
 	AtMs, Minor int64
+	Currency    string
 	IsRefund    bool
 }
 
@@ -47,11 +48,11 @@ func SalesOf(o *table.Order) (all []Sale) {
 	var g ledger
 	g.replay(o)
 	for _, c := range g.changes {
-		all = append(all, Sale{AtMs: c.at, Minor: c.total})
+		all = append(all, Sale{AtMs: c.at, Minor: c.total, Currency: o.Currency})
 	}
 	for _, e := range o.Entries {
 		if refund, counts := g.refunds[e]; counts {
-			all = append(all, Sale{e.AtMs, refund.total, true})
+			all = append(all, Sale{e.AtMs, refund.total, e.Currency, true})
 		}
 	}
 	return all
@@ -82,7 +83,7 @@ func (g *ledger) replay(o *table.Order) {
 		g.changes = g.changes[:0]
 	}
 	if !g.charged.counts {
-		g.refunds = nil
+		g.refunds = standaloneRefunds(o)
 	}
 }
 

@@ -23,6 +23,30 @@ func (g *ledger) refund(e *table.Entry) {
 	g.refunds[e] = g.repay(e, e.AtMs)
 }
 
+// standaloneRefunds returns what the refunds of an unknown order take off the sales. Only standalone ones do: any other
+// may be for a sale that weir has never counted. They are split by what they state themselves.
+func standaloneRefunds(o *table.Order) (all map[*table.Entry]sales) {
+	for _, e := range o.Entries {
+		if o.Created || !e.Standalone || e.Undone {
+			continue
+		}
+		b := e.Breakdown
+		s := sales{counts: true, parts: b, total: -e.AmountMinor, tax: -b.GetTaxMinor(), shipping: -b.GetShippingMinor()}
+		for _, item := range e.Items {
+			if held := slices.Index(heldKinds[:], item.Kind); held >= 0 {
+				amount := min(item.RefundedMinor, -s.total)
+				s.held[held], s.total = s.held[held]-amount, s.total+amount
+			}
+		}
+		s.returns = -s.net()
+		if all == nil {
+			all = map[*table.Entry]sales{}
+		}
+		all[e] = s
+	}
+	return all
+}
+
 // sharedRefund is a refund that was shared among the lines, because nothing said what it was for.
 type sharedRefund struct {
 	*table.Entry

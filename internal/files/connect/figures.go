@@ -44,9 +44,9 @@ func (s *Supply) Figures() SampleFigures {
 		for _, o := range append(slices.Clip(row.Earlier), row) {
 			booked := facts.SalesOf(o)
 			for _, sale := range booked {
-				sales[o.Currency] += sale.Minor
+				sales[sale.Currency] += sale.Minor
 				if sale.IsRefund {
-					refunds[o.Currency] -= sale.Minor
+					refunds[sale.Currency] -= sale.Minor
 				}
 			}
 			if len(booked) > 0 {

@@ -44,6 +44,7 @@ var shortNames = map[string]string{
 	"tracking": "tracking_id", "charge": "charge_id", "refund": "refund_id",
 	"created_customer": "customer_created_at", "email": "email_hash", "address": "shipping_address_hash", "session": "client.session_id",
 	"imported_at": "snapshot.imported_at", "assumed": "snapshot.time_assumed", "summary": "snapshot.summary",
+	"standalone": "snapshot.standalone",
 }
 
 // isField reports whether a line may give a field as name=value. The others have their own place in a line.

@@ -48,7 +48,7 @@ export function measureOf(name: string): Measure {
  */
 export const FORMULAS: Record<string, Record<string, string>> = {
   events: {
-    total_sales: 'sum(total_sales if sold:true)',
+    total_sales: 'sum(total_sales)',
     paid_orders: 'count(if type:order.sold)',
     average_order_value: 'avg(total_sales if type:order.sold)',
   },

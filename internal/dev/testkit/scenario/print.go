@@ -118,6 +118,9 @@ func printOrder(r Runner, id string) (string, error) {
 		if e.Imported {
 			imported = "imported"
 		}
+		if e.Standalone {
+			imported += " standalone"
+		}
 		if e.TimeAssumed {
 			assumed = "time assumed"
 		}

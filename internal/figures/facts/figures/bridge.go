@@ -42,7 +42,7 @@ var (
 
 	// uncapturedSales is what remains of the bridge. Each term is converted and rounded as in its own figure, so the
 	// bridge adds up in the base currency too.
-	uncapturedSales = slices.Concat(eventSum(Sales, sold), eventSum("amount", is("type", refund)), overpayments,
+	uncapturedSales = slices.Concat(eventSum(Sales), eventSum("amount", is("type", refund)), overpayments,
 		eventSum(facts.HeldGiftCards), eventSum(facts.HeldTips), eventSum(facts.HeldDuties),
 		moneyWithoutSale, minus(captured()))
 )

@@ -1,6 +1,8 @@
 package figures
 
 import (
+	"slices"
+
 	"weir/internal/figures/facts"
 	"weir/topology/metric"
 )
@@ -115,7 +117,11 @@ func money(name, help, field string, where ...facts.Condition) Figure {
 
 // sales returns the figure that adds up the column of the same name over sales or refunds, each at its own time.
 func sales(name, help string, types ...string) Figure {
-	return amount(name, help, term(facts.Events, facts.Sum, name, is("type", types...), sold))
+	counts := sold
+	if slices.Contains(types, refund) {
+		counts = known(Sales) // a standalone refund counts without a sold order
+	}
+	return amount(name, help, term(facts.Events, facts.Sum, name, is("type", types...), counts))
 }
 
 // itemsSold adds up a column of items at the time of the sale, so that products and sales cover the same orders.

@@ -63,13 +63,13 @@ func (r *Reader) checkGaps(ctx context.Context, q facts.Query) (err error) {
 		err = errors.Join(err, failure)
 		return found
 	}
-	hasLoose := func(t facts.Table, of facts.Condition) bool {
+	hasLoose := func(t facts.Table, of ...facts.Condition) bool {
 		result, failure := r.Scan(ctx, facts.Query{Table: t, Period: q.Period,
-			Where: notDeleted(is("created", "false"), of)})
+			Where: notDeleted(append(of, is("created", "false"))...)})
 		err = errors.Join(err, failure)
 		return failure == nil && result.Groups[0].Values[0] > 0
 	}
-	if uses("sold", "paid", "unshipped", "declined", facts.Sold) && !paid() && none("declined") {
+	if uses("sold", "paid", "unshipped", "declined", facts.Sold, facts.Adjusted) && !paid() && none("declined") {
 		r.warnOf(NoPayments, noPayments)
 	}
 	if uses("sold", facts.Sold, Sales, "net_sales", "gross_sales") {
@@ -81,7 +81,7 @@ func (r *Reader) checkGaps(ctx context.Context, q facts.Query) (err error) {
 	if uses("gross_sales", "net_sales") {
 		err = errors.Join(err, r.checkField(ctx, noBreakdown, "taxes", q.Period, sold))
 	}
-	if uses("returns", "net_sales", Sales) && hasLoose(facts.Events, is("type", refund)) {
+	if uses("returns", "net_sales", Sales) && hasLoose(facts.Events, is("type", refund), is(Sales, metric.None)) {
 		r.Warn(looseRefund)
 	}
 	if uses("declined") && hasLoose(facts.Orders, declined) { // events lacks those that still wait for their order

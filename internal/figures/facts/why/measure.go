@@ -60,7 +60,7 @@ func selects(t figures.Term, prefix string) bool {
 // countsPaid reports whether a term leaves out the orders that aren't paid.
 func countsPaid(t figures.Term) bool {
 	isSold := func(c facts.Condition) bool { return c.Field == "sold" && slices.Equal(c.Values, []string{"true"}) }
-	return selects(t, "payment.captured") || slices.ContainsFunc(t.Where, isSold)
+	return selects(t, "payment.captured") || selects(t, facts.Adjusted) || slices.ContainsFunc(t.Where, isSold)
 }
 
 func (m *measurer) measure(ctx context.Context) (*analysis, error) {
