@@ -74,3 +74,36 @@ func TestAnImportAnnouncesSalesWithoutTheServersGiftCards(t *testing.T) {
 	got := weir(t, invocation{args: []string{"import", file, "--server", up.api}})
 	wantOutput(t, got, 0, "weir shows: orders Sales 2024-03 1 10.50 EUR 1 10.50 EUR")
 }
+
+func TestAReturnWithItsOwnReceiptLowersSalesUntilItIsUndone(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	s := openImportingShop(t, time.Now().UTC().Truncate(time.Second))
+	run := func(args ...string) result { return weir(t, invocation{args: append(args, "--server", s.api)}) }
+	const header = "Receipt Number,Date,Product,Quantity,Net Sales,Tax,Currency,Status\n"
+	const sale = "1,2024-03-13 10:00,Mug,3,30.00,3.00,EUR,paid\n"
+	wantSales := func(want map[string]string) {
+		t.Helper()
+		s.eventually("the figures differ", func() (wrong string) {
+			for figure, amount := range want {
+				got := run("query", figure, "--from", "2024-03-01", "--to", "2024-04-01")
+				if !strings.Contains(got.out, amount) || strings.Contains(got.out+got.err, "left out") {
+					wrong += fmt.Sprintf("\n%s isn't %s:\n%s%s", figure, amount, got.out, got.err)
+				}
+			}
+			return wrong
+		})
+	}
+	wantOutput(t, run("import", writeFile(t, "first.csv", header+sale)), 0)
+	longer := writeFile(t, "longer.csv", header+sale+"2,2024-03-14 11:00,Mug,-1,-10.00,-1.00,EUR,paid\n")
+	wantOutput(t, run("import", longer), 0, "weir shows: orders Sales 2024-03 1 22.00 EUR 1 22.00 EUR")
+	withReturn := map[string]string{"sales": "22.00", "net_sales": "20.00", "returns": "10.00", "refunds": "11.00"}
+	wantSales(withReturn)
+
+	s.kill()
+	s.start()
+	wantOutput(t, run("import", longer), 0)
+	wantSales(withReturn)
+	wantOutput(t, run("import", "undo", s.imports()[0].ID), 0, "undone")
+	wantSales(map[string]string{"sales": "33.00", "net_sales": "30.00"})
+}

@@ -298,3 +298,15 @@ func TestImportLooksBeforeItSendsAndReplacesAnEarlierReading(t *testing.T) {
 	up.stop()
 	wantOutput(t, run("--dry-run", first), 0, "The files aren't compared", "ordered 31.00 CAD")
 }
+
+func TestAScriptGetsEachQuestionAboveItsAnswers(t *testing.T) {
+	t.Parallel()
+	file := writeFile(t, "sales.csv", "Order ID,Date,Total,Status\nA1,03/05/2024,24.90,Paid\n")
+	code, _, errs := inProcess(t, "import", "--dry-run", "--server", "127.0.0.1:0", file)
+	for _, want := range []string{"weir: Is the day or the month first", "\n        day-first: ",
+		"\n          weir import ", "\n\n      What currency", "\n\n      answer all 2 questions in one command\n"} {
+		if code != exitFailed || !strings.Contains(errs, want) {
+			t.Errorf("exit code %d; want %q in\n%s", code, want, errs)
+		}
+	}
+}

@@ -75,7 +75,7 @@ func run(args []string, sys system) int {
 	for i, line := range strings.Split(err.Error(), "\n") {
 		if i == 0 {
 			line = "weir: " + line
-		} else if !strings.HasPrefix(line, " ") {
+		} else if line != "" && !strings.HasPrefix(line, " ") {
 			line = "      " + line
 		}
 		fmt.Fprintln(sys.err, line)

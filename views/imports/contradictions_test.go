@@ -100,7 +100,7 @@ func outcomeOf(u *Understanding) (text string) {
 	}
 	text += u.unpaidText()
 	return text + fmt.Sprintf("; from %s; exact: %t; %v", u.Preview.First.Format(time.DateTime), u.Preview.IsExact(),
-		u.Preview.Check)
+		u.Preview.Check) + fmt.Sprint(u.Preview.Notes)
 }
 
 func tableFile(t *testing.T, content string) []File {

@@ -17,7 +17,8 @@ func hashOf(text string) uint64 { return xxhash.Sum64String(text) }
 // coverage is what the tables of an import have, in a form that is small enough for millions of orders.
 type coverage struct {
 	zones    []*time.Location  // in which a time may stand for a date; the first is the shop's
-	spans    map[int]period    // by the bits of join.Order.Tables
+	spans    spans             // of the orders
+	allSpans spans             // also of the refunds without an order, which may have the date of an earlier sale
 	ids      []uint64          // hashes, sorted
 	sales    map[uint64]uint64 // by saleKey: the tables that have such a sale
 	perDay   map[string]int    // the number of orders, by the shop's date
@@ -43,16 +44,39 @@ func (c *coverage) saleKey(at time.Time, currency string, amount int64) uint64 {
 
 func (c *coverage) dateOf(at time.Time) string { return at.In(c.zones[0]).Format(time.DateOnly) }
 
-// tablesAt returns the tables whose orders span a time.
-func (c *coverage) tablesAt(at time.Time) (tables uint64) {
-	when := c.timeOf(at)
-	for table, span := range c.spans {
+// spans holds the time that each table covers, by the bits of join.Order.Tables.
+type spans map[int]period
+
+// include extends the spans of some tables to a time.
+func (s spans) include(tables uint64, when period) {
+	for ; tables != 0; tables &= tables - 1 {
+		table := bits.TrailingZeros64(tables)
+		span := cmp.Or(s[table], when)
+		if when.From.Before(span.From) {
+			span.From = when.From
+		}
+		if when.To.After(span.To) {
+			span.To = when.To
+		}
+		s[table] = span
+	}
+}
+
+// tablesAt returns the tables that cover the time of an order, or of a refund without one.
+func (c *coverage) tablesAt(at time.Time, isRefund bool) (tables uint64) {
+	when, of := c.timeOf(at), c.spans
+	if isRefund {
+		of = c.allSpans
+	}
+	for table, span := range of {
 		if span.overlaps(when) {
 			tables |= 1 << table
 		}
 	}
 	return tables
 }
+
+func isRefund(o *join.Order) bool { return !o.Placed && o.Refunded > o.Captured }
 
 // eachSale passes on the tables' orders that have a time of their own, each with that time and its saleKey.
 func (u *Understanding) eachSale(ctx context.Context, c *coverage, see func(*join.Order, time.Time, uint64)) error {
@@ -64,7 +88,7 @@ func (u *Understanding) eachSale(ctx context.Context, c *coverage, see func(*joi
 		if !o.Placed {
 			amount = o.Captured - o.Refunded
 		}
-		if o.Placed || join.IsMadeUp(o.ID) {
+		if o.Placed || o.IsStandalone || join.IsMadeUp(o.ID) {
 			see(&o, at, c.saleKey(at, o.Currency, amount))
 		}
 	}
@@ -76,25 +100,17 @@ func (u *Understanding) cover(ctx context.Context, shopZone *time.Location) (*co
 	if u.covered != nil && u.covered.zones[0].String() == shopZone.String() {
 		return u.covered, nil
 	}
-	c := &coverage{zones: []*time.Location{shopZone, u.zone(), time.UTC}, spans: map[int]period{},
+	c := &coverage{zones: []*time.Location{shopZone, u.zone(), time.UTC}, spans: spans{}, allSpans: spans{},
 		sales: map[uint64]uint64{}, perDay: map[string]int{}}
 	err := u.eachSale(ctx, c, func(o *join.Order, at time.Time, key uint64) {
 		c.ids, c.sales[key] = append(c.ids, hashOf(o.ID)), c.sales[key]|o.Tables
-		c.perDay[c.dateOf(at)]++
 		if join.IsMadeUp(o.ID) {
 			c.madeUp, c.isMadeUp = c.madeUp+1, c.isMadeUp|o.Tables
 		}
-		when := c.timeOf(at)
-		for tables := o.Tables; tables != 0; tables &= tables - 1 {
-			table := bits.TrailingZeros64(tables)
-			span := cmp.Or(c.spans[table], when)
-			if when.From.Before(span.From) {
-				span.From = when.From
-			}
-			if when.To.After(span.To) {
-				span.To = when.To
-			}
-			c.spans[table] = span
+		c.allSpans.include(o.Tables, c.timeOf(at))
+		if !isRefund(o) {
+			c.spans.include(o.Tables, c.timeOf(at))
+			c.perDay[c.dateOf(at)]++
 		}
 	})
 	if err != nil {

@@ -96,5 +96,6 @@ func importedOrderOf(id string, row *table.Order) (o importedOrder, ok bool) {
 	}
 	t := TotalsOf(id, row)[0]
 	o.At, o.Currency, o.Amount = time.UnixMilli(row.Entries[0].AtMs).UTC(), t.Currency, t.Captured-t.Refunded
-	return o, join.IsMadeUp(id) // otherwise its order may still arrive
+	// The order of any other payment or refund may still arrive.
+	return o, join.IsMadeUp(id) || slices.ContainsFunc(row.Entries, (*table.Entry).GetStandalone)
 }

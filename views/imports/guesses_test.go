@@ -90,3 +90,24 @@ func TestFilesWithOneHeaderPrintTheirMappingOnce(t *testing.T) {
 		t.Errorf("got %v and:\n%s", err, &out)
 	}
 }
+
+func TestTheScreenOfAPaymentsExportHasItsStatusesAndRealOrders(t *testing.T) {
+	export := "id,Created date (UTC),Amount,Amount Refunded,Currency,Status\n"
+	for i, status := range []string{"Failed", "Failed", "Paid", "Paid", "Paid"} {
+		export += fmt.Sprintf("ch_%d,2024-05-1%[1]d 10:00:00,10.50,0.00,eur,%s\n", i, status)
+	}
+	u, err := Understand(t.Context(), filesOf(t, "payments.csv", export), Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer u.Close()
+	var out strings.Builder
+	if err := u.Print(&out); err != nil {
+		t.Fatal(err)
+	}
+
+	shown := strings.Join(strings.Fields(out.String()), " ")
+	if !strings.Contains(shown, "failed 2 rows failed paid 3 rows paid") || strings.Count(shown, "order.created") != 3 {
+		t.Error(&out)
+	}
+}

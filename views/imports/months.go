@@ -91,13 +91,15 @@ func (m monthly) addRow(row *table.Order, days period, sign int64) {
 		}
 	}
 	for _, o := range append(slices.Clip(row.Earlier), row) {
-		if !o.Created || o.DeletedAtMs() != 0 {
+		if o.DeletedAtMs() != 0 {
 			continue
 		}
-		add(o.CreatedAtMs, "", 1)
+		if o.Created {
+			add(o.CreatedAtMs, "", 1)
+		}
 		for _, sale := range facts.SalesOf(o) {
-			if o.Currency != "" {
-				add(sale.AtMs, o.Currency, sale.Minor)
+			if sale.Currency != "" {
+				add(sale.AtMs, sale.Currency, sale.Minor)
 			}
 		}
 	}

@@ -150,7 +150,8 @@ func (l *lookout) add(ctx context.Context, probes []Probe) error {
 		}
 	}
 	err := l.match(ctx, probes, func(p *Probe, m *Match) {
-		l.isChanged[hashOf(p.OrderID)] = m.Finding != matchUnchanged
+		// An earlier import may have the same refund without saying that it is standalone.
+		l.isChanged[hashOf(p.OrderID)] = m.Finding != matchUnchanged || !p.Placed
 		// Another import's restoration isn't enough, because that import may be undone.
 		if last := m.Deletion; last != nil && (last.Deletes || last.ImportID != l.plan.record.ID) {
 			l.plan.deletions = append(l.plan.deletions, newDeletion(p.OrderID, last.At, true))

@@ -37,7 +37,7 @@ func (u *Understanding) doubleQuestions(ctx context.Context, shopZone *time.Loca
 	var shared, alike [64]int // by table: its orders in the time of another table, and those that have a double there
 	var others [64]uint64
 	err = u.eachSale(ctx, c, func(o *join.Order, at time.Time, key uint64) {
-		rivals, table := c.tablesAt(at)&^o.Tables, bits.TrailingZeros64(o.Tables)
+		rivals, table := c.tablesAt(at, isRefund(o))&^o.Tables, bits.TrailingZeros64(o.Tables)
 		if !join.IsMadeUp(o.ID) {
 			rivals &= c.isMadeUp
 		}
@@ -107,14 +107,14 @@ func (l *lookout) findRivals(ctx context.Context, past *past) (_ *rivals, undone
 }
 
 func (r *rivals) add(o importedOrder) {
-	if r.tablesAt(o.At) == 0 {
+	if r.tablesAt(o.At, o.Amount < 0) == 0 {
 		return
 	}
 	_, isInFiles := slices.BinarySearch(r.ids, hashOf(o.OrderID))
-	if isInFiles {
-		r.shared[r.dateOf(o.At)]++
-	} else {
+	if !isInFiles {
 		r.lacking = append(r.lacking, o)
+	} else if o.Amount >= 0 {
+		r.shared[r.dateOf(o.At)]++
 	}
 	for _, id := range o.Imports {
 		r.all[id]++
@@ -171,7 +171,9 @@ func (l *lookout) replace(r *rivals, past *past) {
 func (r *rivals) remarkOnLoss(lacking []importedOrder) string {
 	inWeir := maps.Clone(r.shared)
 	for _, o := range lacking {
-		inWeir[r.dateOf(o.At)]++
+		if o.Amount >= 0 {
+			inWeir[r.dateOf(o.At)]++
+		}
 	}
 	for _, date := range slices.Sorted(maps.Keys(inWeir)) {
 		if r.perDay[date] < inWeir[date] {

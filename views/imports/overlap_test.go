@@ -184,6 +184,14 @@ func TestAReplacedRefundWithoutAnIDCountsOnce(t *testing.T) {
 	if refunded != 1050 {
 		t.Errorf("weir has refunds of %d cents", refunded)
 	}
+	w.wantFigures(t, "5 orders and Sales of 42.00 EUR")
+}
+
+func TestAReturnWithTheDateOfItsSaleReplacesNoEarlierOrders(t *testing.T) {
+	w := newCurrentWeir()
+	w.mustLoad(t, Answers{}, "a.csv", tillExport(1, 10, "left"))
+	w.mustLoad(t, Answers{}, "b.csv", tillExport(11, 20, "right")+"2024-03-04,Mug,-10.50,EUR,paid,right\n")
+	w.wantFigures(t, "20 orders and Sales of 199.50 EUR")
 }
 
 func TestOverlappingFilesOfOneImportAreQuestioned(t *testing.T) {
@@ -303,7 +311,7 @@ func TestASharedListOfProductsDoesNotMakeTwoExportsAlike(t *testing.T) {
 	w.wantFigures(t, "4 orders and Sales of 42.00 EUR")
 }
 
-// sale is an order of a generated business.
+// sale is an order of a generated business, or a return if it is negative.
 type sale struct {
 	at    time.Time
 	cents int
@@ -319,12 +327,16 @@ var businessStart = time.Date(2024, 3, 20, 0, 0, 0, 0, time.UTC)
 
 func dayOfSale(s sale) int { return int(s.at.Sub(businessStart) / day) }
 
-// generateBusiness returns one to four sales for each day. With so few prices, many are alike.
+// generateBusiness returns one to four sales for each day. With so few prices, many are alike. Some come with a
+// return, which has a receipt of its own.
 func generateBusiness(random *rand.Rand, days int) (sales []sale) {
 	for date := range days {
 		for n := range 1 + random.IntN(4) {
 			at := businessStart.AddDate(0, 0, date).Add(time.Duration(9*60+97*n+random.IntN(90)) * time.Minute)
 			sales = append(sales, sale{at, 250 + 100*random.IntN(4)})
+			if random.IntN(6) == 0 {
+				sales = append(sales, sale{at.Add(-time.Minute), -250})
+			}
 		}
 	}
 	return sales
@@ -339,7 +351,7 @@ func cutExport(random *rand.Rand, sales []sale, days int) businessExport {
 		if date := dayOfSale(s); date >= e.from && date <= e.to {
 			start := []string{fmt.Sprint(1001+i, ",", s.at.Format(time.DateTime)), s.at.Format(time.DateTime),
 				s.at.Format(time.DateOnly)}[layout]
-			e.text += fmt.Sprintf("%s,Mug,%d.%02d,EUR,paid,%s\n", start, s.cents/100, s.cents%100, shelf)
+			e.text += fmt.Sprintf("%s,Mug,%.2f,EUR,paid,%s\n", start, float64(s.cents)/100, shelf)
 		}
 	}
 	return e
@@ -413,7 +425,7 @@ func figuresOfDays(sales []sale, exports map[string]businessExport) string {
 	for _, s := range sales {
 		covers := func(e businessExport) bool { return dayOfSale(s) >= e.from && dayOfSale(s) <= e.to }
 		if slices.ContainsFunc(slices.Collect(maps.Values(exports)), covers) {
-			figures.addAll(monthly{"": {"": 1, "EUR": int64(s.cents)}}, 1)
+			figures.addAll(monthly{"": {"": int64(min(1, max(0, s.cents))), "EUR": int64(s.cents)}}, 1)
 		}
 	}
 	return figures.total().String()

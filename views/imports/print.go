@@ -12,6 +12,7 @@ import (
 	"time"
 	"unicode"
 
+	"weir/internal/files/crosscheck"
 	"weir/topology/event"
 	"weir/topology/outcome/labelfile"
 	"weir/topology/sheet/join"
@@ -136,7 +137,8 @@ func (u *Understanding) Print(out io.Writer) error {
 	if len(u.Samples) > 0 {
 		fmt.Fprintln(w)
 	}
-	printStatuses(w, u.Statuses)
+	printStatuses(w, "The statuses in %s:\n", u.Statuses)
+	printStatuses(w, "The %s, as the preset derives it:\n", u.DerivedStatuses)
 	return w.Flush()
 }
 
@@ -175,10 +177,10 @@ func printSample(w io.Writer, events []json.RawMessage) error {
 }
 
 // printStatuses writes each status with its meaning, and with how many orders have it.
-func printStatuses(w io.Writer, all []StatusCount) {
+func printStatuses(w io.Writer, heading string, all []StatusCount) {
 	for i, c := range all {
 		if i == 0 || c.Column != all[i-1].Column {
-			fmt.Fprintf(w, "The statuses in %s:\n", printable(c.Column))
+			fmt.Fprintf(w, heading, printable(c.Column))
 		}
 		meaning := cmp.Or(strings.Join(c.Steps, ", "), noStep)
 		if !c.IsKnown {
@@ -307,7 +309,14 @@ func (u *Understanding) unpaidText() string {
 	}
 	var yes Answers
 	_ = yes.choose(u.Unpaid.Options[0]) // an option is valid
-	return "\n" + u.Unpaid.Text + "\nIf so, run this command again with " + printable(strings.Join(yes.Flags(), " ")) + "\n"
+	text := "\n" + u.Unpaid.Text + "\nIf so, run this command again with " + printable(strings.Join(yes.Flags(), " "))
+	for _, o := range u.Unpaid.Options {
+		if _, column := crosscheck.SplitAnswer(o.Answer); o.Flag == "--column" {
+			text += "\n" + printable("But "+column+" seems to say what was paid ("+o.Summary+"). If it does, "+
+				"use --column "+spelling.ShellWord(o.Answer)+" instead")
+		}
+	}
+	return text + "\n"
 }
 
 // String returns the check as a line for a terminal.

@@ -77,6 +77,12 @@ func (w *steppedWeir) Totals(_ context.Context, ids []string) (all []Totals, _ e
 func (w *steppedWeir) Metric(_ context.Context, name string, _ url.Values) (*query.Answer, error) {
 	answer := &query.Answer{Converted: &query.Converted{Missing: w.noRate}}
 	for id, row := range w.rows {
+		for _, e := range row.Entries {
+			if name == "refunds" && !row.Created && e.Standalone && !e.Undone {
+				answer.Series = append(answer.Series, query.Series{Labels: map[string]string{"currency": e.Currency},
+					Points: []query.Point{{Value: fmt.Sprint(e.AmountMinor)}}})
+			}
+		}
 		sums := map[string]int64{"gmv": row.CreatedTotalMinor, "revenue": row.CapturedMinor, "refunds": row.RefundedMinor}
 		if id != w.forget && row.Created && row.DeletedAtMs() == 0 {
 			answer.Series = append(answer.Series, query.Series{Labels: map[string]string{"currency": row.Currency},

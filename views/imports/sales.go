@@ -18,7 +18,7 @@ const acceptSales = "sales" // the value of --accept that imports paid orders wh
 type ownSales struct {
 	currency string
 	sales    int64
-	loose    int64 // payments less refunds whose orders aren't in the files
+	loose    int64 // payments less refunds whose orders aren't in the files, apart from standalone refunds
 	hasPaid  bool
 	unpaid   crosscheck.OrderGroup // that the shop counts
 	leftOut  crosscheck.OrderGroup // that only weir counts; the total is after refunds
@@ -32,12 +32,13 @@ func salesOf(groups []crosscheck.OrderGroup, currency string, takes func(*crossc
 			continue
 		}
 		kept := g.Captured - g.Refunded
-		if g.IsPaid && !g.IsCancelled && g.Orders > 0 {
+		if g.IsPaid && !g.IsCancelled && g.Orders > 0 || g.IsStandalone {
 			kept = g.Total - g.Refunded - g.Held
 		}
-		if s.hasPaid = s.hasPaid || g.IsPaid; g.Orders == 0 {
+		s.hasPaid = s.hasPaid || g.IsPaid
+		if g.Orders == 0 && !g.IsStandalone {
 			s.loose += kept
-		} else if g.IsPaid {
+		} else if g.IsPaid || g.IsStandalone {
 			s.sales += kept
 		}
 		switch isTaken := takes(g); {

@@ -37,7 +37,7 @@ func (u *Understanding) tally(ctx context.Context) error {
 	c := &Check{State: checkSkipped, Text: "the columns are a guess, which hasn't been compared with the shop's figures"}
 	type kind struct {
 		currency, statuses string
-		marks              [5]bool
+		marks              [6]bool
 	}
 	places := map[kind]int{}
 	var first, last event.UnixMilli
@@ -52,6 +52,9 @@ func (u *Understanding) tally(ctx context.Context) error {
 			IsFree: o.Placed && o.Total == 0, Held: max(0, min(o.Held, o.Total-o.Refunded))} // refunded last
 		g.IsFailed = !g.IsPaid && (has(event.PaymentFailed) || has(event.PaymentVoided))
 		g.IsReturned = o.Placed && (has(event.ShipmentReturned) || o.Refunded >= max(o.Total, 1))
+		if o.IsStandalone {
+			g.IsStandalone, g.Held = true, -o.Held
+		}
 		switch {
 		case o.ID == previous: // its money in another currency
 		case o.Placed:
@@ -65,7 +68,8 @@ func (u *Understanding) tally(ctx context.Context) error {
 			first, last = min(cmp.Or(first, at), at), max(last, at)
 		}
 		previous, u.hasMadeUpIDs = o.ID, u.hasMadeUpIDs || join.IsMadeUp(o.ID)
-		k := kind{o.Currency, o.Statuses, [...]bool{g.IsCancelled, g.IsPaid, g.IsFree, g.IsFailed, g.IsReturned}}
+		k := kind{o.Currency, o.Statuses,
+			[...]bool{g.IsCancelled, g.IsPaid, g.IsFree, g.IsFailed, g.IsReturned, g.IsStandalone}}
 		if !o.Placed {
 			k.statuses = "\x00" // apart from the orders
 		} else if _, ok := places[k]; !ok && len(places) >= maxGroups {
@@ -135,10 +139,28 @@ func (u *Understanding) listOtherStatuses() {
 		for _, value := range slices.Sorted(maps.Keys(values)) {
 			if c := findStatus(&u.Statuses, inputs, column, join.HideEmails(value)); c != nil {
 				c.Rows += values[value]
+			} else if derived, ok := derivedStatus(inputs, column, value); ok {
+				derived.Rows = values[value]
+				u.DerivedStatuses = append(u.DerivedStatuses, derived)
 			}
 		}
 	}
 	sortStatuses(u.Statuses)
+	sortStatuses(u.DerivedStatuses)
+}
+
+// derivedStatus describes a status that a preset computes from several columns. It reports false for any other.
+func derivedStatus(inputs []join.Input, column, value string) (c StatusCount, ok bool) {
+	for _, in := range inputs {
+		meanings := in.Mapping.Statuses[column]
+		if value == "" || meanings == nil || in.Mapping.Computed[column] == nil || c.IsKnown {
+			continue
+		}
+		steps, isKnown := crosscheck.StepsOf(meanings, value)
+		c, ok = StatusCount{Column: column, Value: join.HideEmails(value), Steps: append([]string{}, steps...),
+			IsKnown: isKnown, Money: []Sum{}}, true
+	}
+	return c, ok
 }
 
 // findStatus returns a status in a list, to which it adds a missing one. It returns nil if --status can't change it.

@@ -1,6 +1,7 @@
 package imports
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -291,21 +292,30 @@ const (
 	sampleWithin = 20_000 // the number of events that are searched for them
 )
 
-// takeSample collects the events of the first orders.
+// takeSample collects the events of the first orders. Declined payments and the like only fill up the rest.
 func (u *Understanding) takeSample(ctx context.Context) error {
 	records, err := u.firstEvents(ctx, sampleWithin)
-	var ids []string
+	var first, placed []string
+	events := map[string][]json.RawMessage{}
 	for _, r := range records {
 		id, _ := event.IDs(r.Data)
-		if !slices.Contains(ids, id) && len(ids) < sampleOrders {
-			ids, u.Samples = append(ids, id), append(u.Samples, nil)
+		if events[id] == nil && len(first) < sampleOrders {
+			first = append(first, id)
 		}
-		if i := slices.Index(ids, id); i >= 0 && len(u.Samples[i]) < sampleEvents {
-			u.Samples[i] = append(u.Samples[i], r.Data)
+		if len(events[id]) < sampleEvents {
+			events[id] = append(events[id], r.Data)
+		}
+		if len(placed) < sampleOrders && !slices.Contains(placed, id) &&
+			bytes.Contains(r.Data, []byte(`"order.created"`)) {
+			placed = append(placed, id)
 		}
 	}
-	if len(u.Samples) > 0 {
-		u.Sample = u.Samples[0]
+	if len(first) > 0 {
+		u.Sample = events[first[0]]
+	}
+	ids := append(placed, slices.DeleteFunc(first, func(id string) bool { return slices.Contains(placed, id) })...)
+	for _, id := range ids[:min(len(ids), sampleOrders)] {
+		u.Samples = append(u.Samples, events[id])
 	}
 	return err
 }

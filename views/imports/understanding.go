@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"iter"
 	"slices"
 	"strings"
@@ -53,6 +54,8 @@ type Understanding struct {
 
 	Samples [][]json.RawMessage `json:"samples,omitempty" doc:"the events of the first three orders"`
 	Months  []Month             `json:"months,omitempty" doc:"Orders and Sales by month; absent for files of events"`
+
+	DerivedStatuses []StatusCount `json:"derived_statuses,omitempty" doc:"computed by a preset, and so fixed"`
 
 	Sales       []Sum     `json:"sales,omitempty" doc:"paid orders less refunds; absent for files of events"`
 	Unpaid      *Question `json:"unpaid,omitempty" doc:"about orders that Sales would lack; it doesn't stop the import"`
@@ -146,10 +149,13 @@ func (u *Understanding) Obstacle() error { return u.obstacle(nil) }
 func (u *Understanding) obstacle(command func(Option) string) error {
 	var lines []string
 	for i, q := range u.Questions {
-		if i > 0 && len(q.Options) > 0 && command != nil {
+		if i > 0 && command != nil {
 			lines = append(lines, "")
 		}
 		lines = append(lines, q.lines(command)...)
+	}
+	if len(u.Questions) > 1 && command != nil {
+		lines = append(lines, "", fmt.Sprintf("answer all %d questions in one command", len(u.Questions)))
 	}
 	switch {
 	case len(lines) > 0:
@@ -175,8 +181,9 @@ func (u *Understanding) obstacle(command func(Option) string) error {
 func (q *Question) lines(command func(Option) string) []string {
 	lines := []string{q.Text}
 	if command != nil && slices.ContainsFunc(q.Options, func(o Option) bool { return o.evidence() != "" }) {
+		const indent = "        " // deeper than the question, which is printed after "weir: "
 		for _, o := range q.Options {
-			lines = append(lines, "  "+strings.TrimSuffix(o.label()+": "+o.evidence(), ": "), "    "+command(o))
+			lines = append(lines, indent+strings.TrimSuffix(o.label()+": "+o.evidence(), ": "), indent+"  "+command(o))
 		}
 		return lines
 	}

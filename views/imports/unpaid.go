@@ -214,6 +214,10 @@ func (u *Understanding) foreseeSales() {
 			continue
 		}
 		s := salesOf(u.groups, sum.Currency, takes)
+		if s.loose < 0 && u.match == nil { // otherwise the check says so
+			u.Preview.Notes = append(u.Preview.Notes, "refunds of "+event.FormatMoney(-s.loose, sum.Currency)+
+				" have no order in the files. Sales leaves them out unless weir has those orders")
+		}
 		sum.Kind, sum.InFiles, hasSales = "sales", s.sales, hasSales || s.sales > 0
 		if u.Sales = append(u.Sales, sum); s.unpaid.Orders > 0 {
 			unpaid = append(unpaid, s.worth(&s.unpaid, "order"))
@@ -236,6 +240,9 @@ func (u *Understanding) foreseeSales() {
 			". Were they paid?",
 		Options: []Option{yes, {Flag: yes.Flag, Answer: acceptUnpaid, Summary: "leave them out of Sales",
 			Samples: []string{}}}}
+	if u.source.samples != nil {
+		u.Unpaid.Options = append(u.Unpaid.Options, optionsOf(u.source.samples.PaidOptions())...)
+	}
 }
 
 // noteReturnedSales says which returned orders count in Sales because of --accept paid, and how to leave them out.

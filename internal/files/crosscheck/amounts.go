@@ -42,7 +42,8 @@ func (t *table) amounts() []*column {
 			return false
 		}
 		return c.isMoney() || !c.isRead && !c.says("id no number reference code count rate zip") &&
-			(c.meaning == "" && !c.looksLikeIDs() || c.hasFractions || c.says(ledgerWords))
+			(c.meaning == "" && !c.looksLikeIDs() || c.hasFractions || c.says(ledgerWords) ||
+				detect.CurrenciesIn(c.name) != nil)
 	})
 	rank := func(c *column) int {
 		if c.meaning == "other" && c.says(ledgerWords) {
@@ -100,12 +101,27 @@ func (t *table) fieldFor(c *column) string {
 	switch {
 	case t.m.Rows == join.Payments || t.m.Rows == join.Refunds:
 		return "amount"
-	case c.meaning == "price" && t.field("items.quantity") != nil:
+	case c.meaning == "price" && t.field("items.quantity") != nil && !t.isLineAmount(c):
 		return "items.price"
 	case t.m.Rows == join.Lines || count(t.orders, c.varies)*10 > count(t.orders, hasSeveral):
 		return "items.total"
 	}
 	return "total"
+}
+
+// isLineAmount reports whether a column is about the quantity times the unit price, which an export may have rounded.
+func (t *table) isLineAmount(c *column) bool {
+	price := t.field("items.price")
+	var several, near int
+	for i := range t.rows {
+		if want := t.quantity(i) * price.number(i); math.Abs(t.quantity(i)) != 1 && want != 0 {
+			several++
+			if math.Abs(c.number(i)-want) <= 0.02*math.Abs(want) {
+				near++
+			}
+		}
+	}
+	return near > 0 && areMost(near, several)
 }
 
 func hasSeveral(rows []int) bool { return len(rows) > 1 }

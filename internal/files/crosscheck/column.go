@@ -155,6 +155,14 @@ func (t *table) parseTime(cell, order string) event.UnixMilli {
 	return at
 }
 
+// midnight matches the time of day that databases add to a date, whatever zone follows it.
+var midnight = regexp.MustCompile(`[ T]00:00(:00(\.0+)?)?($|[ Z+-])`)
+
+// hasClock reports whether a row's time has a time of day.
+func (c *column) hasClock(row int) bool {
+	return c.time(row)%day != 0 && !midnight.MatchString(c.cell(row))
+}
+
 // time returns a row's time, or 0.
 func (c *column) time(row int) event.UnixMilli {
 	if c == nil {

@@ -88,6 +88,7 @@ var checks = []check{
 	{"cents", (*table).checkCents, []string{currencyFlag, moneyFlag, markFlag, "total"}},
 	{"currency", (*table).checkCurrency, []string{currencyFlag, "types", "total"}},
 	{"status", (*table).checkStatuses, []string{"types"}},
+	{"unread", (*table).checkUnreadStatus, []string{"types", "status", "total"}},
 	{"attempts", (*table).checkAttempts, []string{"types", "status", "total"}},
 	{"dates", (*table).checkDates, []string{dateOrderFlag}},
 	{"later", (*table).checkLaterTimes, []string{dateOrderFlag, "types", "dates", "status"}},

@@ -124,7 +124,7 @@ func (t *table) lacks(amount, extra *column) bool {
 	switch {
 	case extra.meaning == "discount":
 		return !amount.says("discounted discount after net final paid") &&
-			(isBare || field == "items.price" || amount.says("gross before"))
+			(isBare || field == "items.price" || amount.says("gross before") || amount.meaning == "price")
 	case extra.meaning == "tax" && amount.says("inc incl including gross"):
 		return false
 	case extra.says("buyer customer charged") && count(rows, func(i int) bool { return size(extra, i) > own(i) }) > 1:
@@ -261,7 +261,7 @@ func (t *table) continuesSale(row int) bool {
 	const maxLines = 32
 	at, amount := t.chosen("created_at"), t.chosen(t.amountField())
 	customer := cmp.Or(t.field("customer_id"), t.field("email"))
-	if t.m.Columns["order_id"] != "" || amount.cell(row) != "" || customer.cell(row) == "" && at.time(row)%day == 0 {
+	if t.m.Columns["order_id"] != "" || amount.cell(row) != "" || customer.cell(row) == "" && !at.hasClock(row) {
 		return false
 	}
 	isSame := func(i int) bool { return at.cell(i) == at.cell(row) && customer.cell(i) == customer.cell(row) }

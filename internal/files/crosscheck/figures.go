@@ -27,6 +27,8 @@ type OrderGroup struct {
 	IsReturned  bool `json:"returned,omitempty" doc:"returned, or refunded in full"`
 	IsFree      bool `json:"free,omitempty"`
 
+	IsStandalone bool `json:"standalone,omitempty" doc:"refunds without an order that count in Sales"`
+
 	Orders   int64                      `json:"orders"`
 	Others   int64                      `json:"others,omitempty" doc:"refunds and payments without an order"`
 	Total    int64                      `json:"total"`

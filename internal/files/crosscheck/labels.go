@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"weir/topology/event"
 	"weir/topology/event/infer"
 	"weir/topology/sheet"
 	"weir/topology/sheet/detect"
@@ -94,6 +95,38 @@ func (t *table) checkStatuses() (string, []Option) {
 		}
 		return fmt.Sprintf("%s has unknown values, which say neither paid nor cancelled: %s. What does %s mean?", c.name,
 			c.tally(unknown), quote(unknown[0])), t.statusOptions(c, unknown[0])
+	}
+	return "", nil
+}
+
+// checkUnreadStatus asks about rows that count as sales, although a status that isn't read calls them refunded or
+// cancelled. A line's status may say so while its order's doesn't.
+func (t *table) checkUnreadStatus() (string, []Option) {
+	if t.m.Rows != join.Orders && t.m.Rows != join.Lines || t.isAnswered("status") || t.isProven() {
+		return "", nil
+	}
+	for _, c := range t.columns {
+		if c.isRead || t.m.Statuses[c.name] != nil || !c.says("status") ||
+			!c.says("product item line return refund") {
+			continue
+		}
+		var missed []string
+		for i := range t.rows {
+			label := c.cell(i)
+			if c.labels[label] == 0 || slices.Contains(missed, label) || t.isCalledOff(i) ||
+				t.field("refunded").number(i) != 0 {
+				continue
+			}
+			meant, _ := infer.Status(infer.Translate(label), "order")
+			if (meant == event.PaymentRefunded || meant == event.OrderCancelled && !c.says("return refund")) &&
+				t.chosen(t.amountField()).number(i) > 0 {
+				missed = append(missed, label)
+			}
+		}
+		if missed != nil {
+			return fmt.Sprintf("%s isn't read, so some rows count as sales although it says otherwise: %s. "+
+				"Which column has the status?", c.name, c.tally(missed)), []Option{t.option("status", c)}
+		}
 	}
 	return "", nil
 }

@@ -45,8 +45,8 @@ func (t *table) checkOrders() (string, []Option) {
 }
 
 // checkRepeats asks whether a total is repeated on each line of its order, if there is no order id to say so. The two
-// readings differ if rows have the same time, customer and total, and aren't copies. If they share no more than a date and
-// a total, they must be neighbors too.
+// readings differ if rows have the same time, customer and total, and aren't copies. If they share no more than a date
+// and a total, they must be neighbors too.
 func (t *table) checkRepeats() (string, []Option) {
 	total, customer := t.possibleTotal(), cmp.Or(t.field("customer_id"), t.field("email"))
 	if t.m.Rows != join.Orders || total == nil || t.sources("created_at") == nil || t.isProven() || !t.IsGuess ||
@@ -60,7 +60,7 @@ func (t *table) checkRepeats() (string, []Option) {
 		lineColumns = t.columns
 	}
 	isRepeat := func(rows []int) bool {
-		hasClock := len(t.sources("created_at")) > 1 || t.chosen("created_at").time(rows[0])%day != 0
+		hasClock := len(t.sources("created_at")) > 1 || t.chosen("created_at").hasClock(rows[0])
 		areTogether := hasClock || customer.cell(rows[0]) != "" || rows[len(rows)-1]-rows[0] == len(rows)-1
 		return areTogether && total.number(rows[0]) > 0 &&
 			slices.ContainsFunc(lineColumns, func(c *column) bool { return c.varies(rows) })

@@ -38,12 +38,13 @@ amount: amt betrag summe montant importe monto importo bedrag
 value: wert valeur valor valore
 gross: brutto brut bruto ttc
 net: netto neto liquido ht
+coupon: cupom cupon cupons cupones
 discount: disc discounts rabatt remise descuento desconto sconto korting diskon
 tax: taxes vat gst mwst ust steuer tva iva impuesto imposto btw pajak
 shipping: versand envio frete spedizione freight postage ongkos
 delivery: liefer lieferung livraison entrega consegna
 cost: costs kosten cout costo coste custo
-profit: gewinn lucro ganancia
+profit: gewinn lucro ganancia beneficio
 fee: fees gebuhr
 payment: zahlung zahlungs paiement pago pagamento betaling pembayaran
 method: art methode metodo forma metode moyen

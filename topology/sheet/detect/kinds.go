@@ -130,6 +130,9 @@ func link(tables []*table) {
 				!t.refersTo(orders) {
 				continue
 			}
+			if t.kind == join.Orders && t.fields["order_id"].shareIn(orders.fields["order_id"]) < linked {
+				continue // as lines, most of its rows would have no order; the other table may list the returned ones
+			}
 			isLines := (t.hasLines() || len(t.money.prices) > 0 || t.words.has(lineTables) && t.hasAmounts()) &&
 				!t.words.has(refundTables+" review reviews") && len(orders.orders)*10 <= len(orders.sample) &&
 				(t.kind == "" || orders.fields["items.product_id"] == nil && (len(t.orders) > len(orders.orders) ||
@@ -311,6 +314,12 @@ func (t *table) whyUseless(hasOrders bool) string {
 	}
 	if hasOrders && (t.placed() == nil && !t.words.has(orderTables) || !t.hasAmounts()) {
 		return "its rows aren't recognized as lines, payments, refunds or shipments of the other tables' orders"
+	}
+	if !t.hasOrderID() && t.placed() != nil && t.hasAmounts() {
+		amount := cmp.Or(cmp.Or(t.money.totals...), cmp.Or(t.money.prices...), t.money.paid)
+		return "no column is recognized as an order id, and nothing else shows that the rows are sales. " +
+			"If there is an id, name it: --column order_id=NAME. If each row is a sale, name its amount: " +
+			"--column " + spelling.ShellWord("total="+cmp.Or(amount, &column{name: "NAME"}).name)
 	}
 	var lacks, flags []string
 	if !t.hasOrderID() {

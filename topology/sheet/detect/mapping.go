@@ -219,7 +219,7 @@ func (t *table) withoutAmounts(m *join.Mapping) {
 		return
 	}
 	c := t.best(func(c *column) float64 {
-		isUnknown := t.isUnknown(c) && (c.fractions > 0 || len(c.currencies) > 0)
+		isUnknown := t.isUnknown(c) && (c.fractions > 0 || len(c.currencies) > 0 || CurrenciesIn(c.name) != nil)
 		return when(isUnknown || c.words.meaning() == "cost" && c.numbers.isUsual() && !t.isTaken(c), 1)
 	})
 	if c == nil {

@@ -316,18 +316,29 @@ func (t *table) mapTotal(m *join.Mapping, order *candidate, all []*candidate) {
 	t.askAmong(order, all, "total")
 }
 
+// askIfPrice asks what a line is worth, if neither the values nor the name show that its amount comes from the price.
+func (t *table) askIfPrice(line *candidate, price *column) {
+	switch {
+	case price == nil || line.formula.holds || CurrenciesIn(line.name) != nil ||
+		line.words.only(totalWords+" price line item order final grand"):
+	case t.fields["items.quantity"] == nil:
+		if share(t.sample, func(row []string) bool { return line.number(row) < price.number(row) }) > 0.5 {
+			t.askColumn(fmt.Sprintf("Is a line of %s worth %s, or %s?", t.Table.Name, line.name, price.name),
+				"items.total="+line.name, "items.total="+price.name)
+		}
+	case !t.growsWithQuantity(line.column, price):
+		t.askColumn(fmt.Sprintf("Is a line of %s worth %s, or its quantity times %s or %[2]s?", t.Table.Name, line.name,
+			price.name), "items.total="+line.name, "items.price="+price.name, "items.price="+line.name)
+	}
+}
+
 // mapLines maps what completes the lines' amounts to an order's value.
 func (t *table) mapLines(m *join.Mapping, line *candidate, price *column, all []*candidate) {
 	var text string
 	if line != nil {
 		text = line.name
 		t.askAmong(line, all, "items.total")
-		if price != nil && t.fields["items.quantity"] != nil && !line.formula.holds &&
-			!t.growsWithQuantity(line.column, price) && CurrenciesIn(line.name) == nil &&
-			!line.words.only(totalWords+" price line item order final grand") {
-			t.askColumn(fmt.Sprintf("Is a line of %s worth %s, or its quantity times %s or %[2]s?", t.Table.Name, line.name,
-				price.name), "items.total="+line.name, "items.price="+price.name, "items.price="+line.name)
-		}
+		t.askIfPrice(line, price)
 	} else {
 		t.checkPrices()
 		if price != nil {

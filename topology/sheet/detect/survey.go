@@ -269,11 +269,13 @@ func (c *column) overlap(other *column) float64 {
 	if c == nil || other == nil {
 		return 0
 	}
-	within := func(a, b *column) float64 {
-		n, _ := slices.BinarySearch(a.hashes, b.limit())
-		return share(a.hashes[:n], func(h uint64) bool { _, found := slices.BinarySearch(b.hashes, h); return found })
-	}
-	return max(within(c, other), within(other, c))
+	return max(c.shareIn(other), other.shareIn(c))
+}
+
+// shareIn estimates which fraction of a column's values another column has too.
+func (c *column) shareIn(other *column) float64 {
+	n, _ := slices.BinarySearch(c.hashes, other.limit())
+	return share(c.hashes[:n], func(h uint64) bool { _, found := slices.BinarySearch(other.hashes, h); return found })
 }
 
 // mostly reports whether at least 80% of the counted values pass the test.

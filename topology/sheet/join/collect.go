@@ -257,6 +257,7 @@ func (c *collector) addProduct(r *row) {
 // store sorts a row under its key, or lets it wait if another row may know its order better.
 func (c *collector) store(key string, r *row) {
 	t := r.in.table
+	t.hasSales = t.hasSales || r.steps&paid != 0 && (r.in.kind == Orders || r.in.kind == Lines)
 	t.newest = max(t.newest, int64(r.time("updated_at", "created_at", "time").at))
 	if c.hasKeys && r.has("order_key") && r.has("order_id") {
 		c.index.link(ofOrderID+r.text("order_id"), key)

@@ -12,11 +12,12 @@
 //	row.go        a row's values, and how they are packed for sorting
 //	money.go      exact arithmetic and rounding
 //
-//	order.go      joins the rows of one order; this and the next six files are pure
+//	order.go      joins the rows of one order; this and the next seven files are pure
 //	versions.go   merges what overlapping files say about an order
 //	merged.go     counts a workbook's merged cells once
 //	lines.go      an order's lines and their amounts
 //	payments.go   payments, refunds and disputes
+//	standalone.go refunds that count in Sales without an order
 //	shipments.go  parcels
 //	marks.go      labels, and the card of an order without a payment
 //	encode.go     writes events

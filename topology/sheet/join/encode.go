@@ -74,6 +74,7 @@ func (f *fact) appendJSON(dst []byte, number string, options *Options) []byte {
 	}
 	w.flag("snapshot.time_assumed", f.isAssumed)
 	w.flag("snapshot.summary", f.isSummary)
+	w.flag("snapshot.standalone", f.isStandalone)
 	key := f.from.text("order_key")
 	if options.Store != "" {
 		key = cmp.Or(f.from.text("number"), key, number)
@@ -102,7 +103,7 @@ func (f *fact) appendJSON(dst []byte, number string, options *Options) []byte {
 		}
 		w.text(v.field, v.text)
 	}
-	w.items(f.items, f.currency)
+	w.items(f)
 	return w.end()
 }
 
@@ -146,13 +147,13 @@ func (w *writer) flag(name string, isSet bool) {
 	}
 }
 
-func (w *writer) items(items []item, currency string) {
-	if len(items) == 0 {
+func (w *writer) items(f *fact) {
+	if len(f.items) == 0 {
 		return
 	}
 	w.name("items")
 	separator := byte('[')
-	for _, i := range items {
+	for _, i := range f.items {
 		line := writer{dst: append(w.dst, separator, '{')}
 		line.text("product_id", i.product)
 		if i.name != i.product {
@@ -162,8 +163,11 @@ func (w *writer) items(items []item, currency string) {
 		line.text("category", i.category)
 		line.text("seller_id", i.seller)
 		line.name("quantity")
-		if line.dst = append(line.dst, i.quantity.String()...); i.hasAmount {
-			line.text("price", i.price(currency))
+		line.dst = append(line.dst, i.quantity.String()...)
+		if f.isStandalone {
+			line.text("refunded_amount", formatMinor(i.amount, f.currency))
+		} else if i.hasAmount {
+			line.text("price", i.price(f.currency))
 		}
 		w.dst, separator = line.end(), ','
 	}

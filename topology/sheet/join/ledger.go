@@ -32,6 +32,8 @@ type table struct {
 	counts  map[Outcome]int
 	noted   map[int32]int // the row that each reason was last noted for
 
+	hasSales bool // some of its rows are paid orders
+
 	broken      int    // rows that can't be split into cells, or whose cells are in the wrong columns
 	firstBroken string // the line and the cause
 }

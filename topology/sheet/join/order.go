@@ -45,6 +45,8 @@ type fact struct {
 	from      *row // has its other fields
 	items     []item
 	breakdown []value
+
+	isStandalone bool // a refund that counts in Sales without an order; its items are the money that was only held
 }
 
 // joinOrder turns the rows of one order into its facts, and marks the rows that it doesn't use. The result doesn't
@@ -247,7 +249,10 @@ func (o *order) addUp(head *row) (total decimal.Decimal, ok bool) {
 		return head.decimal("total"), true
 	}
 	unpriced := filter(o.lines, func(r *row) bool { return !r.has(lineMoney...) })
-	if len(unpriced) == len(o.lines) {
+	// As with a line's own shipping, what is known of the order counts. An empty total says that nothing is.
+	hasExtras := len(o.lines) > 0 && !o.rows[0].in.has("total") &&
+		plus(largest(o.rows, "shipping"), largest(o.rows, "tax")).IsPos()
+	if len(unpriced) == len(o.lines) && !hasExtras {
 		o.rows[0].note(withoutTotal.about(o.id))
 		return total, false
 	}

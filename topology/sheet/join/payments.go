@@ -61,6 +61,8 @@ func (o *order) payable(rows []*row) []*row {
 			r.drop(noTime.about(o.id))
 		case o.currencyOf(r) == "":
 			r.drop(noCurrency)
+		case (r.isCredit || r.in.kind == Refunds) && o.takesStandalone(r):
+			r.note(standalone.about(o.id))
 		case r.isCredit:
 			r.note(creditNote.about(o.id))
 		case o.head != nil:
@@ -234,7 +236,11 @@ func (o *order) addRefunds(rows []*row) {
 			dropAll(parts, creditPaid)
 		} else {
 			n := alike.next(nil, cmp.Or(r.text("refund_id"), identity(r)+formatMinor(f.amount, f.currency)))
-			if f.name, f.isRepeat = n.name(s.name), n.number > 1; !o.add(f, r, s) {
+			f.name, f.isRepeat = n.name(s.name), n.number > 1
+			if o.takesStandalone(r) && !o.hasFact(event.PaymentCaptured) {
+				f.markStandalone(filter(parts, (*row).isUsed))
+			}
+			if !o.add(f, r, s) {
 				dropAll(parts, noTime.about(o.id))
 			}
 		}
@@ -263,6 +269,10 @@ func (o *order) refundOf(parts []*row) (minor int64, ok bool) {
 	case slices.ContainsFunc(parts, func(r *row) bool { return r.has(lineMoney...) }):
 		amount = sum(parts, "items.total").Abs()
 		amount = plus(plus(amount, sum(parts, "items.shipping").Abs()), sum(parts, "items.tax").Abs())
+		if o.head == nil { // otherwise these are the order's
+			amount = plus(plus(amount, largest(parts, "shipping")), largest(parts, "tax"))
+			amount = plus(amount, largest(parts, "discount").Neg()).Max(decimal.Zero)
+		}
 	case r.isCredit:
 		return 0, r.has("total")
 	case r.isLine():

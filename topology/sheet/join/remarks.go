@@ -91,7 +91,8 @@ var (
 	notCompleted = remark{outcome: Skipped, text: "its status says that no money has moved"}
 
 	withoutOrder = remark{outcome: Noted, text: "its order isn't in the files, so it counts without one"}
-	namesNoOrder = remark{outcome: Noted, text: "it names no order, so it counts without one"}
+	namesNoOrder = remark{outcome: Noted, text: "it has no order id, so its money belongs to no order"}
+	standalone   = remark{outcome: Noted, text: "it is a refund without an order, and lowers Sales on its own day"}
 	declined     = remark{outcome: Noted, text: "the payment didn't go through, so it adds no order and no money"}
 	unnumbered   = remark{outcome: Noted, text: "its order id is NA, so it counts as an order of its own"}
 	asDiscount   = remark{outcome: Noted, text: "the line is negative, and is subtracted from its order as a discount"}

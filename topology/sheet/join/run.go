@@ -246,6 +246,7 @@ func (r *Result) add(o *order, tables uint64) {
 		if b.currency == o.currency {
 			o.addAsides(&want)
 		}
+		o.addStandalone(&want)
 		t.addMoney(want)
 		r.orders.add(nil, want.pack(r.value[:0]))
 	}
@@ -294,7 +295,8 @@ func (o *Order) pack(dst []byte) []byte {
 	}
 	for _, n := range [...]int64{int64(compareFlags(o.Placed, false)), int64(compareFlags(o.HasTotal, false)),
 		int64(o.At), o.Total, o.Captured, o.Refunded, int64(o.PlacedAt), int64(o.Types), int64(o.Payment.At),
-		o.Payment.Amount, o.Parts[0], o.Parts[1], o.Parts[2], o.Parts[3], o.Held, int64(o.Tables)} {
+		o.Payment.Amount, o.Parts[0], o.Parts[1], o.Parts[2], o.Parts[3], o.Held, int64(o.Tables),
+		int64(compareFlags(o.IsStandalone, false))} {
 		dst = binary.AppendUvarint(dst, uint64(n))
 	}
 	return dst
@@ -351,7 +353,7 @@ func (r *Result) Orders(ctx context.Context) iter.Seq2[Order, error] {
 			Refunded: int64(u.number()), PlacedAt: event.UnixMilli(u.number()), Types: uint64(u.number()),
 			Payment:  Payment{EventID: payment, At: event.UnixMilli(u.number()), Amount: int64(u.number())},
 			Statuses: statuses, Parts: [...]int64{int64(u.number()), int64(u.number()), int64(u.number()), int64(u.number())},
-			Held: int64(u.number()), Tables: uint64(u.number())}
+			Held: int64(u.number()), Tables: uint64(u.number()), IsStandalone: u.number() > 0}
 	})
 }
 

@@ -92,6 +92,7 @@ func describe(e *event.Event) string {
 	}
 	add(e.PromisedAt != 0, "promised %s", e.PromisedAt.Time().Format("2006-01-02 15:04"))
 	add(e.Summary, "summary")
+	add(e.Standalone, "standalone")
 	add(e.TimeAssumed, "assumed")
 	return strings.Join(words, " ")
 }

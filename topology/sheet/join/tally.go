@@ -85,6 +85,8 @@ type Order struct {
 	Parts    [len(PartNames)]int64 // of the total, as far as they are known
 	Held     int64                 // its gift cards, tips and duties
 
+	IsStandalone bool // it is a refund that counts in Sales without an order, and Held is a part of that refund
+
 	Tables uint64 // that have the order: a bit for each position in Tally.Tables, modulo 64
 }
 

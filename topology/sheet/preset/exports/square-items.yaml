@@ -39,6 +39,7 @@ mappings:
       time: *time
       time_zone: Time Zone
       items.product_id: Item | SKU
+      items.kind: kind
       items.total: Net Sales
       items.tax: Tax
 notes:

@@ -42,7 +42,15 @@ mappings:
   - rows: refunds
     where: {entry: [refund]}
     summaries: true
-    columns: {order_id: Transaction ID, refund_id: refund, time: *time, time_zone: Time Zone, total: Total Collected}
+    columns:
+      order_id: Transaction ID
+      refund_id: refund
+      time: *time
+      time_zone: Time Zone
+      total: Total Collected
+      tax: Tax
+      held.tips: Tip
+      held.gift_cards: Gift Card Sales
   - {rows: ignored, where: {entry: [void]}, reason: voided sales}
 notes:
   - text: An order's total is Total Collected, which includes tax. Its tips and gift cards sold aren't Sales.
