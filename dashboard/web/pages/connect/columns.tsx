@@ -44,21 +44,22 @@ function correct(group: Group, field: string, column: string | null) {
 
 const columnOf = (option: api.ImportOption) => assignment(option.answer).column
 
-export function Guess(group: Group) {
-  const { id, tables } = group
+/** Offers the columns between which a guess had to choose. */
+function Guesses(group: Group) {
+  const { tables } = group
   const [table] = tables
-  const fields = Object.entries(table.alternatives ?? {}).filter(([, options]) => options?.some(columnOf))
+  const fields = Object.entries(table.alternatives ?? {}).filter(([, options]) => (options?.length ?? 0) > 1)
   if (!table.guess || table.omitted || !fields.length) return null
   return (
-    <Panel id={id} title="Check what weir guessed" what={namesOf(tables.map(t => t.name))} span={12}>
+    <div class="connect-note">
       <p class="muted">
-        weir doesn’t know this kind of file. If a marked column is wrong, choose the right one.
+        Other columns could fit too. If a marked one is wrong, choose the right one.
         {tables.length > 1 && ` The figures are those of ${table.name}.`}
       </p>
       {fields.sort(byField).map(([field, options]) => (
         <Alternatives key={field} group={group} field={field} options={options!} />
       ))}
-    </Panel>
+    </div>
   )
 }
 
@@ -107,7 +108,7 @@ const BRANDS: Record<string, string> = { paypal: 'PayPal', woocommerce: 'WooComm
 const presetName = (preset: string) =>
   preset.replace(/^mercado-?libre/, 'Mercado Libre').replace(/^[a-z]+/, name => BRANDS[name] ?? sentence(name))
 
-export function Columns(group: Group) {
+export function Columns({ isAsking, ...group }: Group & { isAsking: boolean }) {
   const { id, tables, busy } = group
   const [table] = tables
   const [showsAll, showAll] = useState(!!table.omitted?.includes('--column'))
@@ -118,7 +119,7 @@ export function Columns(group: Group) {
     if (!sources.has(field) && (showsAll || isAnswered(group, field))) sources.set(field, '')
   // A mapping has statuses instead of a column for this field.
   const status = group.answers.columns?.[keysOf(group, 'status')[0]] ?? table.alternatives?.status?.map(columnOf)[0]
-  if (sources.has('status') && status) sources.set('status', status)
+  if (status) sources.set('status', status)
   useEffect(() => void (busy || setChanging(['', ''])), [busy])
   if (busy && changing[0]) sources.set(changing[0], changing[1])
   const change = (field: string, column: string) => {
@@ -185,6 +186,7 @@ export function Columns(group: Group) {
           ))}
         </ul>
       )}
+      {!isAsking && <Guesses {...group} />}
       {!!table.unread?.length && <p class="muted sm connect-note">Columns not used: {table.unread.join(', ')}</p>}
       {isEditable && !showsAll && (
         <button class="btn s connect-note" onClick={() => showAll(true)}>

@@ -25,10 +25,9 @@ function answerFor(choice: string, steps: string[]) {
   return choice === 'paid' && steps.includes('paid') ? 'none,paid' : choice
 }
 
-type Listing = Answering & { of?: api.ImportStatusCount[] | null; assumesPaid?: boolean }
-
-export function Statuses({ of, assumesPaid, answers, busy, onAnswer }: Listing) {
-  if (!of?.length) return null
+export function Statuses({ found, answers, busy, onAnswer }: Answering & { found: api.ImportUnderstanding }) {
+  const [of, derived, assumesPaid] = [found.statuses ?? [], found.derived_statuses ?? [], found.assumes_paid]
+  if (!of.length && !derived.length) return null
   const hasColumns = new Set(of.map(s => s.column)).size > 1
   return (
     <Panel id="p-statuses" title="What the statuses mean" what="only paid orders count as sales" span={12}>
@@ -75,6 +74,13 @@ export function Statuses({ of, assumesPaid, answers, busy, onAnswer }: Listing) 
             </li>
           )
         })}
+        {derived.map(({ column, value, steps, known, rows = 0 }) => (
+          <li key={column + value}>
+            <b class="b">{sentence(`${column}: ${value}`)}</b>
+            <span class={known ? 'muted' : 'warn'}>{plural(rows, 'row')}</span>
+            <span>{sentence(known ? steps?.join(' and ') || 'no effect' : 'unknown')}</span>
+          </li>
+        ))}
       </ul>
     </Panel>
   )

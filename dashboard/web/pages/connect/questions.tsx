@@ -150,8 +150,10 @@ export const submitTo =
 export function Notation(answering: Answering) {
   const { answers, busy, onAnswer } = answering
   const doubts = answers.accept?.filter(kind => !['paid', 'unpaid', 'replace', 'add'].includes(kind)).length ?? 0
+  const isOpen = doubts > 0 || (Object.keys(SETTINGS) as Setting[]).some(name => answers[name])
   return (
-    <Panel id="p-notation" title="How values are written" what="where the files don’t say" span={12}>
+    <details class="panel pad" open={isOpen}>
+      <summary>How values are written: currency, dates, time zone, store</summary>
       <form class="form connect-notation" key={JSON.stringify(answers)} onSubmit={submitTo(answering)}>
         {(Object.keys(SETTINGS) as Setting[]).map(name => {
           const [title, choices] = SETTINGS[name]
@@ -184,6 +186,6 @@ export function Notation(answering: Answering) {
           </button>
         </p>
       )}
-    </Panel>
+    </details>
   )
 }

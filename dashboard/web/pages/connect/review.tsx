@@ -1,10 +1,10 @@
-// Shows how the files will be read and what they would change, before anything is sent.
+// Shows what the files would change beside how they are read, so that the effect of each choice is in view.
 import type * as api from 'weir/api'
 import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
 import { Panel } from '../../parts.js'
 import type { Answering } from './answers.js'
-import { Columns, Guess, groupsOf } from './columns.js'
+import { Columns, groupsOf } from './columns.js'
 import { ShopFigures } from './figures.js'
 import { Statuses } from './meanings.js'
 import { Outlook } from './outlook.js'
@@ -18,19 +18,21 @@ export function Review({ found, ...answering }: Answering & { found: api.ImportU
   const isAsking = !!found.questions?.length
   return (
     <>
-      {found.preview?.check && <Check of={found.preview.check} {...answering} />}
       {isAsking && <Questions questions={found.questions!} {...answering} />}
-      {found.outlook && !isAsking && <Outlook of={found.outlook} months={found.months} {...answering} />}
-      {!isAsking &&
-        groups.map((tables, i) => (
-          <Guess key={i} id={`p-guess-${i}`} tables={tables} isAlone={isAlone} {...answering} />
-        ))}
+      <div class="connect-review">
+        <div class="col gap">
+          {found.outlook && !isAsking && <Outlook of={found.outlook} months={found.months} {...answering} />}
+          {found.preview?.check && <Check of={found.preview.check} {...answering} />}
+          {found.preview && <Figures report={found.preview} />}
+        </div>
+        <div class="col gap">
+          {groups.map((tables, i) => (
+            <Columns key={i} id={`p-table-${i}`} tables={tables} isAlone={isAlone} isAsking={isAsking} {...answering} />
+          ))}
+          <Statuses found={found} {...answering} />
+        </div>
+      </div>
       <Samples of={found.samples} />
-      <Statuses of={found.statuses} assumesPaid={found.assumes_paid} {...answering} />
-      {found.preview && <Figures report={found.preview} />}
-      {groups.map((tables, i) => (
-        <Columns key={i} id={`p-table-${i}`} tables={tables} isAlone={isAlone} {...answering} />
-      ))}
       <Notation {...answering} />
       {found.mapping && (
         <details class="panel pad">
@@ -53,7 +55,7 @@ function Check({ of: check, answers, busy, onAnswer }: Answering & { of: api.Imp
         <p role="status">
           {answers.shop_sales && <Icon name={isMatch ? 'check' : 'warn'} size="14" />}
           {check.state === 'differs'
-            ? 'These figures don’t confirm how weir reads the files. Correct them, or answer the question below.'
+            ? 'These figures don’t confirm how weir reads the files. Correct them, or answer the question above.'
             : answers.shop_sales || isMatch
               ? sentenceFor(check.text)
               : 'You can skip this. The import is then marked as unchecked, and so is each report that includes it.'}

@@ -3,7 +3,7 @@ import type * as api from 'weir/api'
 import * as f from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { prose } from '../../say.js'
-import { type Answering, withAnswer, withOption } from './answers.js'
+import { type Answering, assignment, withAnswer, withOption } from './answers.js'
 
 export function Sales({ of, answers, busy, onAnswer }: Answering & { of: api.ImportUnderstanding }) {
   const { sales, unpaid } = of
@@ -18,10 +18,17 @@ export function Sales({ of, answers, busy, onAnswer }: Answering & { of: api.Imp
         {!unpaid && of.assumes_paid && ' It includes orders for which the files show no payment.'}
       </p>
       {(unpaid || of.assumes_paid) && (
-        <div class="row">
+        <div class="row wrap">
           <button class={unpaid ? 'btn pri' : 'btn s'} aria-disabled={busy} onClick={() => busy || change()}>
             {unpaid ? 'Yes, count them as sales' : 'Leave those out of Sales'}
           </button>
+          {unpaid?.options
+            ?.filter(option => option.flag === '--column')
+            .map(option => (
+              <button class="btn" aria-disabled={busy} onClick={() => busy || onAnswer(withOption(answers, option))}>
+                Only where “{assignment(option.answer).column}” shows a payment
+              </button>
+            ))}
         </div>
       )}
     </>
