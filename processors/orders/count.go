@@ -192,14 +192,14 @@ const unplacedAfter = time.Minute
 // none.
 func unplacedDue(row *table.Order, in *Input) int64 {
 	for _, e := range row.Entries {
-		if !e.Counted && standsAlone(e, in) {
+		if !e.Counted && countsWithoutOrder(e, in) {
 			return e.AtMs + unplacedAfter.Milliseconds()
 		}
 	}
 	return 0
 }
 
-func standsAlone(e *table.Entry, in *Input) bool {
+func countsWithoutOrder(e *table.Entry, in *Input) bool {
 	t := event.Type(e.Type)
 	return (t.IsPayment() || t.IsShipment()) && !mayRepeatDeleted(e, in)
 }
@@ -225,7 +225,7 @@ func observeDeclines(row *table.Order, orderID string, in *Input, out *Output) {
 // countStandalone counts the standalone refunds of an unknown order at once, because no order is expected for them.
 func countStandalone(row *table.Order, orderID string, in *Input, out *Output) {
 	for _, e := range row.Entries {
-		if e.Standalone && !e.Counted && standsAlone(e, in) {
+		if e.Standalone && !e.Counted && countsWithoutOrder(e, in) {
 			contribute(row, e, orderID, in, out)
 		}
 	}
@@ -234,7 +234,7 @@ func countStandalone(row *table.Order, orderID string, in *Input, out *Output) {
 // countUnplaced counts the events that have waited unplacedAfter for their order.
 func countUnplaced(row *table.Order, orderID string, in *Input, out *Output) {
 	for _, e := range row.Entries {
-		if !e.Counted && standsAlone(e, in) && event.UnixMilli(e.AtMs).Add(unplacedAfter) <= in.Watermark {
+		if !e.Counted && countsWithoutOrder(e, in) && event.UnixMilli(e.AtMs).Add(unplacedAfter) <= in.Watermark {
 			contribute(row, e, orderID, in, out)
 		}
 	}

@@ -81,9 +81,11 @@ func (a *Answers) choose(o Option) error {
 	return nil
 }
 
-// accept adds a kind. A remembered "paid" doesn't overrule a given "unpaid".
+// accept adds a kind. A remembered "paid" doesn't overrule a given "unpaid", and negative rows keep their first answer.
 func (a *Answers) accept(kind string) {
-	if !slices.Contains(a.Accept, kind) && (kind != acceptPaid || !slices.Contains(a.Accept, acceptUnpaid)) {
+	isOverruled := kind == acceptPaid && slices.Contains(a.Accept, acceptUnpaid) ||
+		(kind == acceptRefunds || kind == acceptNotRefunds) && a.negative() != ""
+	if !slices.Contains(a.Accept, kind) && !isOverruled {
 		a.Accept = append(a.Accept, kind)
 	}
 }
@@ -162,14 +164,14 @@ func (a *Answers) Check() (err error) {
 	if _, err := a.parse(); err != nil && a.areGiven() {
 		return err
 	}
-	if slices.Contains(a.Accept, acceptPaid) && slices.Contains(a.Accept, acceptUnpaid) {
-		return errors.New("--accept: pass either paid or unpaid, not both")
+	kinds := append(crosscheck.Kinds(), acceptSameOrders, acceptFigures, acceptDoubts, acceptSales)
+	for _, pair := range [][2]string{{acceptPaid, acceptUnpaid}, {acceptReplace, acceptAdd},
+		{acceptRefunds, acceptNotRefunds}} {
+		if slices.Contains(a.Accept, pair[0]) && slices.Contains(a.Accept, pair[1]) {
+			return fmt.Errorf("--accept: pass either %s or %s, not both", pair[0], pair[1])
+		}
+		kinds = append(kinds, pair[:]...)
 	}
-	if slices.Contains(a.Accept, acceptReplace) && slices.Contains(a.Accept, acceptAdd) {
-		return errors.New("--accept: pass either replace or add, not both")
-	}
-	kinds := append(crosscheck.Kinds(), acceptSameOrders, acceptFigures, acceptDoubts, acceptSales, acceptPaid,
-		acceptUnpaid, acceptReplace, acceptAdd)
 	for _, kind := range a.Accept {
 		if !slices.Contains(kinds, kind) {
 			return fmt.Errorf("--accept: expected one of %s, got %.100q", strings.Join(kinds, ", "), kind)

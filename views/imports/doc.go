@@ -12,6 +12,7 @@
 //	tally.go          adds up the orders by status, and asks about statuses and doubts
 //	sales.go          says how weir's orders and Sales will differ from the shop's, and asks about paid ones left out
 //	unpaid.go         counts orders without a payment as sales, or asks whether they are
+//	negative.go       asks whether negative rows without an order are refunds
 //	answers.go        the answers, as flags give them
 //	statuses.go       adds the meanings that --status gives to the mappings
 //	columns.go        names the columns that each field comes from

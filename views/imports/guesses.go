@@ -17,7 +17,7 @@ import (
 
 // acceptedByHeader lists the contradictions that come from what a column means, rather than from one file's values.
 var acceptedByHeader = []string{"orders", "repeats", "shipping", "tax", "discount", "lines", "cents", "later", "shipped",
-	"zone", acceptPaid}
+	"zone", acceptPaid, acceptRefunds, acceptNotRefunds}
 
 // moneyFields compete for an order's value: a flag for one of them overrules what is remembered for all.
 var moneyFields = []string{"total", "amount", "items.total", "items.price"}

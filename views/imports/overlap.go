@@ -106,14 +106,16 @@ func (l *lookout) findRivals(ctx context.Context, past *past) (_ *rivals, undone
 	}
 }
 
+func (o *importedOrder) isRefund() bool { return o.Amount < 0 }
+
 func (r *rivals) add(o importedOrder) {
-	if r.tablesAt(o.At, o.Amount < 0) == 0 {
+	if r.tablesAt(o.At, o.isRefund()) == 0 {
 		return
 	}
 	_, isInFiles := slices.BinarySearch(r.ids, hashOf(o.OrderID))
 	if !isInFiles {
 		r.lacking = append(r.lacking, o)
-	} else if o.Amount >= 0 {
+	} else if !o.isRefund() {
 		r.shared[r.dateOf(o.At)]++
 	}
 	for _, id := range o.Imports {
@@ -171,7 +173,7 @@ func (l *lookout) replace(r *rivals, past *past) {
 func (r *rivals) remarkOnLoss(lacking []importedOrder) string {
 	inWeir := maps.Clone(r.shared)
 	for _, o := range lacking {
-		if o.Amount >= 0 {
+		if !o.isRefund() {
 			inWeir[r.dateOf(o.At)]++
 		}
 	}

@@ -175,7 +175,8 @@ func TestNothingIsAskedIfTheSalesCannotBeTheSame(t *testing.T) {
 func TestAReplacedRefundWithoutAnIDCountsOnce(t *testing.T) {
 	w := newCurrentWeir()
 	for _, shelf := range []string{"left", "right"} {
-		w.mustLoad(t, replacing, "a.csv", tillExport(1, 5, shelf)+"2024-03-04,Mug,-10.50,EUR,paid,"+shelf+"\n")
+		w.mustLoad(t, Answers{Accept: []string{acceptReplace, acceptRefunds}}, "a.csv",
+			tillExport(1, 5, shelf)+"2024-03-04,Mug,-10.50,EUR,paid,"+shelf+"\n")
 	}
 	var refunded int64
 	for id, row := range w.rows {
@@ -190,8 +191,21 @@ func TestAReplacedRefundWithoutAnIDCountsOnce(t *testing.T) {
 func TestAReturnWithTheDateOfItsSaleReplacesNoEarlierOrders(t *testing.T) {
 	w := newCurrentWeir()
 	w.mustLoad(t, Answers{}, "a.csv", tillExport(1, 10, "left"))
-	w.mustLoad(t, Answers{}, "b.csv", tillExport(11, 20, "right")+"2024-03-04,Mug,-10.50,EUR,paid,right\n")
+	w.mustLoad(t, Answers{Accept: []string{acceptRefunds}}, "b.csv",
+		tillExport(11, 20, "right")+"2024-03-04,Mug,-10.50,EUR,paid,right\n")
 	w.wantFigures(t, "20 orders and Sales of 199.50 EUR")
+}
+
+func TestTheAnswerAboutNegativeRowsIsRememberedAndCanBeChanged(t *testing.T) {
+	const header = "Order ID,Date,Total,Currency,Status\n"
+	const march = header + "1,2024-03-13,10.50,EUR,paid\n2,2024-03-14,20.00,EUR,paid\n3,2024-03-15,-4.00,EUR,paid\n"
+	const april = header + "4,2024-04-13,10.00,EUR,paid\n5,2024-04-14,-1.00,EUR,paid\n"
+	w := newCurrentWeir()
+	w.mustLoad(t, Answers{ShopFigures: ShopFigures{2, "26.50"}}, "march.csv", march)
+	w.mustLoad(t, Answers{}, "april.csv", april)
+	w.wantFigures(t, "3 orders and Sales of 35.50 EUR")
+	w.mustLoad(t, Answers{Accept: []string{acceptNotRefunds}}, "april.csv", april)
+	w.wantFigures(t, "3 orders and Sales of 36.50 EUR")
 }
 
 func TestOverlappingFilesOfOneImportAreQuestioned(t *testing.T) {
@@ -396,7 +410,7 @@ func importsIn(w *currentWeir, standing map[string]businessExport) (ids []string
 // importOrReplace imports a file, and answers that it replaces earlier orders if weir asks. It returns the import's id.
 func importOrReplace(t *testing.T, w *currentWeir, text string) string {
 	t.Helper()
-	answers := Answers{Accept: []string{"repeats"}}
+	answers := Answers{Accept: []string{"repeats", acceptRefunds}}
 	for {
 		u, err := Understand(t.Context(), filesOf(t, "export.csv", text), Options{To: w, Answers: answers})
 		if err != nil {

@@ -55,6 +55,7 @@ func (u *Understanding) tally(ctx context.Context) error {
 		if o.IsStandalone {
 			g.IsStandalone, g.Held = true, -o.Held
 		}
+		u.negative.add(&o)
 		switch {
 		case o.ID == previous: // its money in another currency
 		case o.Placed:

@@ -91,7 +91,8 @@ func understand(ctx context.Context, files []File, o Options, past *past) (*Unde
 	if err != nil || u.Preview == nil {
 		return u, err
 	}
-	if u, err = u.check(ctx, o.Answers, read); len(u.Questions) == 0 {
+	u, err = u.check(ctx, o.Answers, read)
+	if u.askAboutNegative(); len(u.Questions) == 0 {
 		u.Questions = append(u.Questions, u.doubtQuestions()...)
 	}
 	if len(u.Questions) == 0 && u.match == nil && !slices.Contains(o.Accept, acceptPaid) {
@@ -261,6 +262,9 @@ func (u *Understanding) read(ctx context.Context, s *survey, o Options) (err err
 			if s.assumesPaid && isOfOrders(&in.Mapping) {
 				inputs[i].Mapping, u.AssumesPaid = o.withSales(in.Table.Header, in.Mapping), true
 			}
+			if slices.Contains(s.detected, in.Table) { // until askAboutNegative has an answer
+				inputs[i].Mapping.Negative = cmp.Or(in.Mapping.Negative, join.Refunds)
+			}
 		}
 		if err := u.joinTables(ctx, inputs, s.samples.Parts(), o, now); err != nil {
 			return err
@@ -425,6 +429,7 @@ func newSurvey(ctx context.Context, files []File, o Options, assume bool) (*surv
 	}
 	s.detected, s.assumesPaid = unknown, slices.Contains(o.Accept, acceptPaid)
 	s.assumeSales(&o.Answers)
+	s.applyNegative(&o.Answers)
 	return s, s.crosscheck(ctx, p.Questions, &o.Answers)
 }
 

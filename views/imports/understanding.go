@@ -78,6 +78,7 @@ type Understanding struct {
 
 	forecast     *forecast // of the files alone; nil for files of events
 	covered      *coverage // see cover
+	negative     negativeRows
 	hasMadeUpIDs bool
 }
 

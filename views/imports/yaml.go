@@ -62,7 +62,8 @@ func written(r *detect.Reading) []join.Mapping {
 		b := &base[i]
 		for to, pair := range map[*string][2]string{&out.Currency: {b.Currency, m.Currency},
 			&out.TimeZone: {b.TimeZone, m.TimeZone}, &out.DateOrder: {b.DateOrder, m.DateOrder},
-			&out.DecimalMark: {b.DecimalMark, m.DecimalMark}, &out.Amounts: {b.Amounts, m.Amounts}} {
+			&out.DecimalMark: {b.DecimalMark, m.DecimalMark}, &out.Amounts: {b.Amounts, m.Amounts},
+			&out.Negative: {b.Negative, m.Negative}} {
 			if *to == "" && pair[0] != pair[1] {
 				*to = pair[1]
 			}

@@ -128,7 +128,7 @@ func (t *table) isProven() bool {
 	case match == nil:
 		return false
 	case t.m.Rows == join.Refunds:
-		return match.parts&1 != 0
+		return match.IsAfterRefunds()
 	case t.m.Rows == join.Payments:
 		return match.IsCaptured || match.sum.Captured == match.sum.Total
 	case t.m.Rows == join.Lines && slices.ContainsFunc(t.set.all, (*table).hasOwnTotals):

@@ -361,6 +361,9 @@ func (f *Fit) String() string {
 	return text
 }
 
+// IsAfterRefunds reports whether the shop has subtracted refunds from its sales.
+func (f *Fit) IsAfterRefunds() bool { return f.parts&1 != 0 }
+
 // Takes reports whether the shop counts a group's orders in its sales.
 func (f *Fit) Takes(g *OrderGroup) bool { return g.Currency == f.Currency && f.selection.takes(g) }
 

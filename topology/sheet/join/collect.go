@@ -164,6 +164,7 @@ func (c *collector) take(r *row, cells []string) {
 	in := r.in
 	switch {
 	case !r.isUsed():
+		c.noteSkipped(r)
 	case in.kind == Products:
 		c.remember(r, "items.product_id")
 	case in.kind == Customers:
@@ -181,6 +182,16 @@ func (c *collector) take(r *row, cells []string) {
 	}
 	if in.table.note(r); !r.isUsed() || in.kind == Products || in.kind == Customers {
 		in.table.settle(r.number, r.verdict)
+	}
+}
+
+// noteSkipped sorts an empty record under the order of a sale's row that is left out. A refund of that order is then
+// known to be for a sale that doesn't count.
+func (c *collector) noteSkipped(r *row) {
+	isSale := (r.in.kind == Orders || r.in.kind == Lines) && !r.decimal("total", "items.total").IsNeg() &&
+		!r.quantity().IsNeg()
+	if key := r.text("order_key", "order_id"); key != "" && isSale {
+		c.sorted.add([]byte(key), nil)
 	}
 }
 

@@ -36,6 +36,9 @@ type Mapping struct {
 	DecimalMark string `yaml:"decimal_mark,omitempty" json:"decimal_mark,omitempty"` // "." by default
 	Amounts     string `yaml:"amounts,omitempty" json:"amounts,omitempty"`           // major (default) or minor
 
+	// Negative says what a row among sales is if it has no order, and only its sign marks it as a refund: Refunds or
+	// Ignored. By default it is in doubt, and counts as a refund that Sales leaves out.
+	Negative string `yaml:"negative,omitempty" json:"negative,omitempty"`
 	// Summaries sends an order's payments or refunds as running sums, so that the provider's own events cover them.
 	Summaries bool `yaml:"summaries,omitempty" json:"summaries,omitempty"`
 	// Reason says why the rows of a mapping with `rows: ignored` aren't sales.

@@ -21,6 +21,8 @@ type order struct {
 	total    decimal.Decimal // not rounded
 	hasTotal bool
 
+	isUnlabeled bool // see Order.IsUnlabeled
+
 	facts []fact
 	money []*balance
 }
@@ -66,8 +68,10 @@ func joinOrder(id string, rows []*row, customer func(id string) *row) *order {
 		byKind[kind] = append(byKind[kind], r)
 	}
 	o.place(byKind[Orders])
-	if o.head == nil && len(byKind[Orders]) == 0 {
+	if len(byKind[Orders]) == 0 {
 		o.placeByPayments(byKind[Payments])
+	} else if o.head == nil {
+		markSkippedOrder(rows)
 	}
 	if o.head != nil {
 		if known := customer(o.head.text("customer_id")); known != nil {
@@ -89,6 +93,15 @@ func (r *row) isIgnoredOrder() bool {
 	return r.steps&ignored != 0 && r.in.kind == Orders && r.has("total")
 }
 
+func (r *row) isPriced() bool { return r.has("total") && !r.decimal("total").IsNeg() }
+
+// markSkippedOrder tells the rows of an order that the order itself is left out, so that no refund of it lowers Sales.
+func markSkippedOrder(rows []*row) {
+	for _, r := range rows {
+		r.hasSkippedOrder = true
+	}
+}
+
 // withoutIgnored drops the rows of an order whose status is ignored, and returns the rest. An export may have the status
 // only in the row with the total. The order stays if another row has a total too, as a later state of a draft does.
 func withoutIgnored(rows []*row) []*row {
@@ -96,7 +109,7 @@ func withoutIgnored(rows []*row) []*row {
 		return rows
 	}
 	own := filter(rows, func(r *row) bool { return r.in.kind == Orders || r.in.kind == Lines })
-	if slices.ContainsFunc(own, func(r *row) bool { return r.has("total") && !r.isIgnoredOrder() }) {
+	if slices.ContainsFunc(own, func(r *row) bool { return r.isPriced() && !r.isIgnoredOrder() }) {
 		own = filter(own, (*row).isIgnoredOrder)
 	}
 	dropAll(own, ofIgnored)
@@ -261,19 +274,23 @@ func (o *order) addUp(head *row) (total decimal.Decimal, ok bool) {
 	if at := slices.IndexFunc(o.rows, func(r *row) bool { return r.in.has("total") }); at >= 0 {
 		o.rows[at].note(totalFromLines.about(o.id))
 	}
-	total = plus(plus(sum(o.lines, lineMoney...), largest(o.rows, "shipping")), largest(o.rows, "tax"))
-	total = plus(total, sum(o.lines, "items.duty"))
+	total = plus(plus(sum(o.lines, lineMoney...), sum(o.lines, "items.duty")), extrasOf(o.rows))
 	for _, held := range heldFields {
 		if head.has(held.field) {
 			ofLines := sum(filter(o.lines, func(r *row) bool { return r.lineKind() == held.kind }), "items.total")
 			total = plus(total, plus(head.decimal(held.field), ofLines.Neg()).Max(decimal.Zero))
 		}
 	}
-	if total = plus(total, largest(o.rows, "discount").Neg()); total.IsNeg() {
+	if total.IsNeg() {
 		o.rows[0].note(negativeTotal.about(o.id))
 		return decimal.Zero, true
 	}
 	return total, true
+}
+
+// extrasOf returns the shipping and tax of a whole order or credit note, less its discount.
+func extrasOf(rows []*row) decimal.Decimal {
+	return plus(plus(largest(rows, "shipping"), largest(rows, "tax")), largest(rows, "discount").Neg())
 }
 
 // noteDiscounts points out the negative lines in an order's sum. One may be a refund, unless its product sets it apart

@@ -12,6 +12,9 @@ import (
 
 // addPayments adds what the rows of payments, refunds and disputes say, and then what the order's own rows add to that.
 func (o *order) addPayments(payments, refunds, disputes []*row) {
+	for _, r := range refunds {
+		o.settleRefund(r)
+	}
 	payments, refunds, disputes = o.payable(payments), o.payable(refunds), o.payable(disputes)
 	var soFar []fact
 	for _, s := range stepSpecs {
@@ -61,11 +64,7 @@ func (o *order) payable(rows []*row) []*row {
 			r.drop(noTime.about(o.id))
 		case o.currencyOf(r) == "":
 			r.drop(noCurrency)
-		case (r.isCredit || r.in.kind == Refunds) && o.takesStandalone(r):
-			r.note(standalone.about(o.id))
-		case r.isCredit:
-			r.note(creditNote.about(o.id))
-		case o.head != nil:
+		case o.head != nil, r.isCredit, r.isStandalone:
 		case r.steps&(failed|voided) != 0 && r.steps&paid == 0:
 			r.note(declined.about(o.id))
 		case !r.has("order_key", "order_id") && !r.has(references...):
@@ -224,7 +223,8 @@ func (o *order) addRefunds(rows []*row) {
 	}) {
 		r := parts[0]
 		f := fact{event: s.event, currency: o.currencyOf(r), from: r, isSummary: r.in.Summaries}
-		if f.amount, f.hasAmount = o.refundOf(parts); !f.hasAmount {
+		amount, extras, hasAmount := o.refundOf(parts)
+		if f.amount, f.hasAmount = max(0, amount+extras), hasAmount; !f.hasAmount {
 			dropAll(parts, noAmount)
 		} else if f.amount == 0 {
 			dropAll(parts, zeroRefund)
@@ -235,9 +235,10 @@ func (o *order) addRefunds(rows []*row) {
 			paidBack = slices.Delete(paidBack, at, at+1)
 			dropAll(parts, creditPaid)
 		} else {
-			n := alike.next(nil, cmp.Or(r.text("refund_id"), identity(r)+formatMinor(f.amount, f.currency)))
+			// The name leaves out the extras, so that it is the same whether or not an export has the order too.
+			n := alike.next(nil, cmp.Or(r.text("refund_id"), identity(r)+formatMinor(amount, f.currency)))
 			f.name, f.isRepeat = n.name(s.name), n.number > 1
-			if o.takesStandalone(r) && !o.hasFact(event.PaymentCaptured) {
+			if r.isStandalone && !o.hasFact(event.PaymentCaptured) {
 				f.markStandalone(filter(parts, (*row).isUsed))
 			}
 			if !o.add(f, r, s) {
@@ -247,8 +248,9 @@ func (o *order) addRefunds(rows []*row) {
 	}
 }
 
-// refundOf returns the amount of the refund that some rows describe, and drops those that only repeat it.
-func (o *order) refundOf(parts []*row) (minor int64, ok bool) {
+// refundOf returns the amount of the refund that some rows describe, and drops those that only repeat it. The extras
+// come on top: they are the shipping, tax and discount of a credit note that is added up from its lines.
+func (o *order) refundOf(parts []*row) (minor, extras int64, ok bool) {
 	r := parts[0]
 	var amount decimal.Decimal
 	switch hasAmount := r.has("amount", "refunded") && !r.isCredit; {
@@ -269,18 +271,20 @@ func (o *order) refundOf(parts []*row) (minor int64, ok bool) {
 	case slices.ContainsFunc(parts, func(r *row) bool { return r.has(lineMoney...) }):
 		amount = sum(parts, "items.total").Abs()
 		amount = plus(plus(amount, sum(parts, "items.shipping").Abs()), sum(parts, "items.tax").Abs())
-		if o.head == nil { // otherwise these are the order's
-			amount = plus(plus(amount, largest(parts, "shipping")), largest(parts, "tax"))
-			amount = plus(amount, largest(parts, "discount").Neg()).Max(decimal.Zero)
+		// The rows of a known order may repeat the order's extras, but those aren't negative.
+		isOwn := func(r *row) bool { return r.decimal("tax").IsNeg() || r.decimal("shipping").IsNeg() }
+		if o.head == nil || slices.ContainsFunc(parts, isOwn) {
+			extras = toMinor(plus(amount, extrasOf(parts)), o.currencyOf(r)) - toMinor(amount, o.currencyOf(r))
 		}
 	case r.isCredit:
-		return 0, r.has("total")
+		return 0, 0, r.has("total")
 	case r.isLine():
-		return 0, false
+		return 0, 0, false
 	default:
-		return o.amountOf(r, specNamed(Refunded))
+		minor, ok = o.amountOf(r, specNamed(Refunded))
+		return minor, 0, ok
 	}
-	return toMinor(amount.Abs(), o.currencyOf(r)), true
+	return toMinor(amount.Abs(), o.currencyOf(r)), extras, true
 }
 
 // addSoFar adds how much of the payments has been refunded or disputed, as far as the rows of refunds and disputes

@@ -73,6 +73,8 @@ var (
 			"or items.discount_percent for 15."}
 	otherProduct = remark{outcome: Doubted, text: "an earlier row has another price for this product, and that counts",
 		fix: "Keep one row for each product."}
+	unlabeled = remark{outcome: Doubted, text: "it is negative and has no order, so it is a refund that Sales leaves out",
+		fix: "If it is a return, pass --accept refunds. If it is a payout or a fee, pass --accept not-refunds."}
 	unknownRefund = remark{outcome: Doubted, text: "the order was refunded, but no row says how much",
 		fix: "Name the column: --column total=NAME or --column refunded=NAME"}
 
@@ -88,6 +90,7 @@ var (
 	withoutID    = remark{outcome: Skipped, text: "it has no id to look it up by"}
 	zeroRefund   = remark{outcome: Skipped, text: "it is a return or refund of no money"}
 	paidAlready  = remark{outcome: Skipped, text: "it has no amount, and another payment has paid the whole order"}
+	notRefund    = remark{outcome: Skipped, text: "it is negative, and is said to be no refund"}
 	notCompleted = remark{outcome: Skipped, text: "its status says that no money has moved"}
 
 	withoutOrder = remark{outcome: Noted, text: "its order isn't in the files, so it counts without one"}

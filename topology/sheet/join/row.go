@@ -26,6 +26,9 @@ type row struct {
 
 	siblings  *siblings // nil until they are needed
 	isCredit  bool      // it is in a table of orders or lines, but gives money back
+
+	isStandalone    bool // it is a refund that counts in Sales without an order
+	hasSkippedOrder bool // the files have its order, but that is left out
 	isTold    bool      // one of its steps has become a fact
 	redundant *remark   // why one of its steps hasn't
 

@@ -113,9 +113,12 @@ func Run(ctx context.Context, inputs []Input, options Options) (*Result, error) 
 func (r *Result) joinAll(ctx context.Context, c *collector) error {
 	var key string
 	var rows []*row
-	isTooLong := false
+	var isTooLong, hasSkippedOrder bool
 	customer := func(id string) *row { return c.lookUp(Customers, id) }
 	flush := func() {
+		if hasSkippedOrder {
+			markSkippedOrder(rows)
+		}
 		if isTooLong {
 			dropAll(rows, tooManyRows.about(strings.TrimPrefix(key, unnamed)))
 		} else {
@@ -135,10 +138,14 @@ func (r *Result) joinAll(ctx context.Context, c *collector) error {
 		}
 		if string(rec.key) != key {
 			flush()
-			key, isTooLong = string(rec.key), false
+			key, isTooLong, hasSkippedOrder = string(rec.key), false, false
 		} else if len(rows) == maxRowsPerOrder {
 			isTooLong = true
 			flush()
+		}
+		if len(rec.value) == 0 { // see collector.noteSkipped
+			hasSkippedOrder = true
+			continue
 		}
 		rows = append(rows, c.unpack(string(rec.value)))
 	}
@@ -296,7 +303,7 @@ func (o *Order) pack(dst []byte) []byte {
 	for _, n := range [...]int64{int64(compareFlags(o.Placed, false)), int64(compareFlags(o.HasTotal, false)),
 		int64(o.At), o.Total, o.Captured, o.Refunded, int64(o.PlacedAt), int64(o.Types), int64(o.Payment.At),
 		o.Payment.Amount, o.Parts[0], o.Parts[1], o.Parts[2], o.Parts[3], o.Held, int64(o.Tables),
-		int64(compareFlags(o.IsStandalone, false))} {
+		int64(compareFlags(o.IsStandalone, false)), int64(compareFlags(o.IsUnlabeled, false))} {
 		dst = binary.AppendUvarint(dst, uint64(n))
 	}
 	return dst
@@ -353,7 +360,8 @@ func (r *Result) Orders(ctx context.Context) iter.Seq2[Order, error] {
 			Refunded: int64(u.number()), PlacedAt: event.UnixMilli(u.number()), Types: uint64(u.number()),
 			Payment:  Payment{EventID: payment, At: event.UnixMilli(u.number()), Amount: int64(u.number())},
 			Statuses: statuses, Parts: [...]int64{int64(u.number()), int64(u.number()), int64(u.number()), int64(u.number())},
-			Held: int64(u.number()), Tables: uint64(u.number()), IsStandalone: u.number() > 0}
+			Held: int64(u.number()), Tables: uint64(u.number()), IsStandalone: u.number() > 0,
+			IsUnlabeled: u.number() > 0}
 	})
 }
 

@@ -10,8 +10,28 @@ import (
 // own report still subtracts it. So a refund without an order is standalone if its table lists the shop's sales too.
 // A refund in any other table isn't, because weir may have the same one under the order's real id.
 
-// takesStandalone reports whether the refund in a row counts in Sales although its order is unknown.
-func (o *order) takesStandalone(r *row) bool { return o.head == nil && r.in.table.hasSales }
+// settleRefund decides what a refund or credit note is, and notes that on its row. A negative amount alone proves no
+// refund, since a payout or a fee looks the same, so the mapping has to say what such a row means.
+func (o *order) settleRefund(r *row) {
+	isStated := r.in.kind == Refunds || r.steps&(refunded|returned) != 0 || r.has("credited_at")
+	switch {
+	case o.head != nil || r.hasSkippedOrder || !r.in.table.hasSales || !isStated && r.denied&paid != 0:
+		if r.isCredit {
+			r.note(creditNote.about(o.id))
+		}
+	case isStated || r.quantity().IsNeg():
+		r.isStandalone = true
+	case r.in.Negative == Refunds:
+		r.isStandalone, o.isUnlabeled = true, true
+	case r.in.Negative == Ignored:
+		r.drop(notRefund)
+	default:
+		r.note(unlabeled.about(o.id))
+	}
+	if r.isStandalone {
+		r.note(standalone.about(o.id))
+	}
+}
 
 // markStandalone makes a refund standalone. There is no order to say what it is made of, so its own rows must.
 func (f *fact) markStandalone(rows []*row) {
@@ -36,7 +56,7 @@ func (o *order) addStandalone(to *Order) {
 		if !f.isStandalone || f.currency != to.Currency {
 			continue
 		}
-		to.IsStandalone = true
+		to.IsStandalone, to.IsUnlabeled = true, o.isUnlabeled
 		for _, i := range f.items {
 			to.Held += i.amount
 		}

@@ -86,6 +86,7 @@ type Order struct {
 	Held     int64                 // its gift cards, tips and duties
 
 	IsStandalone bool // it is a refund that counts in Sales without an order, and Held is a part of that refund
+	IsUnlabeled  bool // only its sign and Mapping.Negative make it one
 
 	Tables uint64 // that have the order: a bit for each position in Tally.Tables, modulo 64
 }

@@ -24,6 +24,7 @@ func (m *Mapping) Validate() error {
 		oneOf("date_order", m.DateOrder, "day-first", "month-first", "year-first"),
 		oneOf("decimal_mark", m.DecimalMark, ".", ",", sheet.BothMarks),
 		oneOf("amounts", m.Amounts, "major", "minor"),
+		oneOf("negative", m.Negative, Refunds, Ignored),
 		m.checkFields(), m.checkStatuses(), m.checkIDs(),
 	}
 	if _, err := path.Match(m.File, ""); err != nil {

@@ -94,7 +94,7 @@ func Resolve(m join.Mapping, header []string) ([]join.Mapping, error) {
 		p := &all[i]
 		p.File, p.Currency, p.Amounts = m.File, cmp.Or(m.Currency, p.Currency), cmp.Or(m.Amounts, p.Amounts)
 		p.TimeZone, p.DateOrder = cmp.Or(m.TimeZone, p.TimeZone), cmp.Or(m.DateOrder, p.DateOrder)
-		p.DecimalMark = cmp.Or(m.DecimalMark, p.DecimalMark)
+		p.DecimalMark, p.Negative = cmp.Or(m.DecimalMark, p.DecimalMark), cmp.Or(m.Negative, p.Negative)
 		p.Where, p.Except = override(p.Where, m.Where, true), override(p.Except, m.Except, true)
 		p.Columns, p.Constants = override(p.Columns, m.Columns, i == 0), override(p.Constants, m.Constants, i == 0)
 		p.Values, p.IDs = override(p.Values, m.Values, i == 0), override(p.IDs, m.IDs, i == 0)

@@ -109,6 +109,8 @@ function words({ flag, answer }: api.ImportFlag) {
   if (flag === '--shop-orders') return `Keep the ${answer} orders`
   if (flag === '--accept' && answer === 'replace') return 'Replace them'
   if (flag === '--accept' && answer === 'add') return 'Add them up'
+  if (flag === '--accept' && answer === 'refunds') return 'Count them as refunds'
+  if (flag === '--accept' && answer === 'not-refunds') return 'Leave them out'
   if (flag === '--accept' && answer === 'repeats') return 'Each row is an order'
   if (flag === '--accept') return 'It’s right as it is'
   if (flag === '--status') {
