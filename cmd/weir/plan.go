@@ -71,6 +71,9 @@ func plan(_ context.Context, a *app, _ []string) error {
 		}
 		fmt.Fprintf(w, "%.*f events per second on average, %.*f at the peak\n\n", decimals, p.EventsPerSecond,
 			decimals, p.PeakPerSecond)
+		if p.Sink.Count == 0 && l.OrdersPerDay < p.CopyFrom {
+			printSingleAdvice(w, p, l.Replicas)
+		}
 		fmt.Fprintln(w, "\tINSTANCES\tCORES EACH\tMEMORY EACH\tDISK EACH")
 		for _, row := range []struct {
 			name string
@@ -92,6 +95,14 @@ func plan(_ context.Context, a *app, _ []string) error {
 	})
 }
 
+// printSingleAdvice prints what one weir up needs. It does the work of an instance of each kind, and of a broker.
+func printSingleAdvice(w io.Writer, p capacity.Plan, replicas int) {
+	fmt.Fprintf(w, "Below %.0f orders a day, a single weir up is enough. Give it %.1f cores, %s of memory and %s of "+
+		"disk.\nIf you need a second machine for outages, run weir on Kafka instead:\n\n", p.CopyFrom,
+		p.Process.Cores+p.Serve.Cores, size((p.Process.MemoryMB+p.Serve.MemoryMB)/1000),
+		size(p.Process.DiskGB+p.Serve.DiskGB+p.Kafka.DiskGB/float64(replicas)))
+}
+
 // printFactsAdvice prints what the facts cost each view server, and from which volume they belong in ClickHouse. The
 // plan thin has ClickHouse and remote tables.
 func printFactsAdvice(w io.Writer, ordersPerDay float64, p, thin capacity.Plan) {
@@ -105,8 +116,8 @@ func printFactsAdvice(w io.Writer, ordersPerDay float64, p, thin capacity.Plan) 
 		roughTime(p.CopyMinutes))
 	fmt.Fprintf(w, "In each weir serve, %s of the disk is for reports, lists of orders and search.\n", size(p.FactsGB))
 	if p.StoredOrders > capacity.ScannedOrders {
-		fmt.Fprintf(w, "Their speed was measured with %d orders, and you will have %.0f.\n", capacity.ScannedOrders,
-			p.StoredOrders)
+		fmt.Fprintf(w, "Their speed was measured with %d orders, and you will have %.0f within facts.retention.\n",
+			capacity.ScannedOrders, p.StoredOrders)
 	}
 	fmt.Fprintf(w, "From %.0f orders a day, keep those in ClickHouse (clickhouse.url). Otherwise, the first fill takes\n"+
 		"more than six hours, or each copy takes more than one hour.\n", p.ClickHouseFrom)
@@ -116,9 +127,6 @@ func printFactsAdvice(w io.Writer, ordersPerDay float64, p, thin capacity.Plan) 
 			thin.Serve.Cores, size(thin.Serve.DiskGB))
 	case ordersPerDay >= p.CopyFrom:
 		fmt.Fprintln(w, "Until then, set remote_tables.serve_listen, or every new weir serve takes over an hour.")
-	default:
-		fmt.Fprintf(w, "Below %.0f, a single weir up is enough, unless you need a second machine for outages.\n",
-			p.CopyFrom)
 	}
 }
 

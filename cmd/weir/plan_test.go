@@ -21,3 +21,14 @@ func TestPlanWarnsAboveTheMeasuredRate(t *testing.T) {
 		}
 	}
 }
+
+func TestPlanFirstAdvisesASmallShopToRunWeirUp(t *testing.T) {
+	t.Parallel()
+	for orders, isSmall := range map[string]bool{"100": true, "50000": false} {
+		r := weir(t, invocation{args: []string{"plan", "--orders-per-day", orders}})
+		lead, _, _ := strings.Cut(r.out, "INSTANCES")
+		if r.code != 0 || strings.Contains(lead, "a single weir up is enough") != isSmall {
+			t.Errorf("%s orders a day: exit code %d\n%s%s", orders, r.code, r.out, r.err)
+		}
+	}
+}

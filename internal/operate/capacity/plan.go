@@ -160,8 +160,8 @@ func (p *Plan) caveats(l Load, orders float64) []string {
 	all := []string{fmt.Sprintf("The memory of weir serve assumes that %g%% of orders get a case, for %d days.\n"+
 		"It leaves out list entries, the ledger and the index of alerts.", 100*caseShare, caseDays)}
 	if orders > MeasuredOrders {
-		all = append(all, fmt.Sprintf("It was measured with %d stored orders, and you will have %.0f. Allow for more.",
-			MeasuredOrders, orders))
+		all = append(all, fmt.Sprintf("It was measured with %d stored orders, and you will have %.0f within "+
+			"orders.retention.\nAllow for more.", MeasuredOrders, orders))
 	}
 	if p.PeakPerSecond > StatusRate {
 		all = append(all, fmt.Sprintf("One weir serve works out all risk statuses. Above %d events per second, they "+
