@@ -12,7 +12,7 @@ import (
 // If this fails for a new column, add the fields that it reads to orders.Archived.
 func TestArchivingChangesNoFact(t *testing.T) {
 	schema := facts.NewSchema()
-	for id, row := range factstest.Shop(t, 7, 1000, 30) {
+	for id, row := range factstest.Shop(t, 7, 1000, 30).Add(t, factstest.StandaloneRefund) {
 		var got []facts.Fact
 		for _, o := range append(row.Earlier, row) {
 			got = append(got, schema.Of(id, orders.Archived(o, true))...)

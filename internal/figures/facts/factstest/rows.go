@@ -17,6 +17,11 @@ var Start = time.Date(2025, 1, 1, 0, 0, 0, 0, time.UTC)
 // Rows is an orders table, by order id.
 type Rows map[string]*table.Order
 
+// StandaloneRefund is a return with a receipt of its own. It takes 11.00 EUR off Sales, since the rest is a gift card.
+const StandaloneRefund = `{"id":"r","type":"payment.refunded","order_id":"return","time":"2025-10-20T10:00:00Z",
+	"snapshot":{"standalone":true},"currency":"EUR","amount":"36.00","breakdown":{"tax":"1.00"},
+	"items":[{"product_id":"card","kind":"gift_card","quantity":1,"refunded_amount":"25.00"}]}`
+
 // Shop returns n generated orders, placed over about the given number of days from Start.
 func Shop(t testing.TB, seed int64, n, days int) Rows {
 	t.Helper()

@@ -108,7 +108,7 @@ func TestClickHouseAnswersAsTheEmbeddedEngine(t *testing.T) {
 	if extent := r.source().Extent(); extent != (facts.Extent{}) {
 		t.Errorf("without orders, the extent is %+v", extent)
 	}
-	rows := awkwardShop(t)
+	rows := awkwardShop(t).Add(t, factstest.StandaloneRefund)
 	for id, days := range map[string]int64{"deleted first": -400, "deleted last": 3} {
 		r.set(0, id, &table.Order{Created: true, CreatedAtMs: millis("2025-10-31 00:00") + days*dayMillis})
 		must(0, r.write())
@@ -147,6 +147,14 @@ func TestClickHouseAnswersAsTheEmbeddedEngine(t *testing.T) {
 		same(t, facts.Query{Table: facts.Items, By: []string{facts.BaseProduct}})
 		same(t, facts.Query{Extra: true, Time: stored.LastAt, Window: "1m", By: []string{stored.TraitsColumn},
 			Sort: []string{"-start"}, Limit: 3})
+	})
+	t.Run("a standalone refund", func(t *testing.T) {
+		q := must(queryOf("value=sum(total_sales)&where=order_id:return&by=currency"))
+		q.Table = facts.Events
+		same(t, q)
+		if got := show(must(Engine{}.Run(t.Context(), db, q))); !strings.Contains(got, "-1100") {
+			t.Errorf("got %s, want Sales of -11.00 EUR", got)
+		}
 	})
 	t.Run("pages", func(t *testing.T) {
 		q := facts.Query{Table: facts.Items, Limit: 5}
