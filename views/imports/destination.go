@@ -57,6 +57,7 @@ type Status struct {
 
 	KeepsImports      bool  `json:"keeps_imports,omitempty" doc:"false for a version that can neither list imports nor compare orders"`
 	OrdersKeptSeconds int64 `json:"orders_kept_seconds,omitempty" doc:"orders.retention, after which an import can't be undone"`
+	FactsKeptSeconds  int64 `json:"facts_kept_seconds,omitempty" doc:"facts.retention, after which orders leave reports"`
 	Forecasts         bool  `json:"forecasts,omitempty" doc:"it can say how an import would change Orders and Sales"`
 	Partitions        int32 `json:"partitions,omitempty" doc:"of orders; the ids of erased orders depend on it"`
 

@@ -33,6 +33,7 @@ type Routes struct {
 	DeadLetters    func(context.Context) (int64, error) // returns their number
 	CountedAt      func() time.Time                     // if set, events sent after that time may still be hidden
 	OrderRetention time.Duration
+	FactsRetention time.Duration
 	StoredValue    event.StoredValue
 	Demo           bool   // the events are those of a demo shop
 	UpFolder       string // the data folder of weir up; empty in other commands

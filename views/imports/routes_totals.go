@@ -90,6 +90,7 @@ func (d destination) Status(ctx context.Context) (*Status, error) {
 	orders, metrics := s.Orders.Progress().Meta(), s.Metrics.Progress().Meta()
 	out := &Status{Time: s.Now().UTC(), LagRecords: max(orders.LagRecords, metrics.LagRecords), Demo: s.Demo}
 	out.KeepsImports, out.OrdersKeptSeconds = true, int64(s.OrderRetention/time.Second)
+	out.FactsKeptSeconds = int64(s.FactsRetention / time.Second)
 	out.Forecasts, out.StoredValue = s.Page != nil && s.Figure != nil, s.StoredValue
 	if s.Partitions != nil {
 		out.Partitions = s.Partitions()

@@ -198,7 +198,7 @@ func setSteps(r *detect.Reading, column, value, answer string, isAccepted bool) 
 	}
 	r.Assumed = slices.DeleteFunc(slices.Clone(r.Assumed), func(text string) bool {
 		return strings.HasPrefix(text, "no status is read") || strings.HasPrefix(text, "the values of "+column+",") ||
-			strings.Contains(text, fmt.Sprintf("count as sales although their %s is %q", column, value)) ||
+			strings.Contains(text, fmt.Sprintf("count as orders although their %s is %q", column, value)) ||
 			saysNothingIsPaid(text) && slices.Contains(steps, join.Paid)
 	})
 	meaning := strings.Join(steps, " and ")

@@ -209,7 +209,8 @@ func (c *StatusCount) question(remark string) Question {
 		c.count(), remark)}
 	for _, meaning := range crosscheck.UsualMeanings {
 		q.Choices = append(q.Choices, c.Value+"="+meaning)
-		q.Options = append(q.Options, Option{Flag: q.Flag, Answer: c.Value + "=" + meaning, Samples: []string{}})
+		q.Options = append(q.Options, Option{Flag: q.Flag, Answer: c.Value + "=" + meaning, Samples: []string{},
+			Summary: crosscheck.Explained[meaning]})
 	}
 	return q
 }

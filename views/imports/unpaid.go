@@ -77,6 +77,16 @@ func (a *Answers) saysUnpaid(column, status string) bool {
 	return !saysPaid(meaning) && (strings.Contains(meaning, noStep) || strings.Contains(meaning, join.Authorized))
 }
 
+// isSaidUnpaid reports whether the user has ruled out a payment for one of a group's statuses.
+func (u *Understanding) isSaidUnpaid(g *crosscheck.OrderGroup) bool {
+	for column, status := range g.Statuses {
+		if u.answers.saysUnpaid(column, status) {
+			return true
+		}
+	}
+	return false
+}
+
 func saysPaid(meaning string) bool { return strings.Contains(meaning, join.Paid) }
 
 // assumeSales updates the readings whose orders are paid by the user's word. If no table reports parcels, such orders
@@ -206,7 +216,7 @@ func (u *Understanding) foreseeSales() {
 	var unpaid []string
 	takes, hasSales := takenBy(u.match), false
 	if u.match == nil { // nothing says that the shop has kept the money for goods that came back
-		takes = func(g *crosscheck.OrderGroup) bool { return !g.IsReturned }
+		takes = func(g *crosscheck.OrderGroup) bool { return !g.IsReturned && !u.isSaidUnpaid(g) }
 		u.noteReturnedSales()
 	}
 	for _, sum := range u.Preview.Money {

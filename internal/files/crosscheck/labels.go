@@ -162,13 +162,17 @@ func (t *table) checkAttempts() (string, []Option) {
 // UsualMeanings are the answers that a question about a status offers.
 var UsualMeanings = []string{"paid", "paid,delivered", "cancelled", "failed", "refunded", "ignored", "none"}
 
+// Explained says what those of the usual meanings do that aren't plain.
+var Explained = map[string]string{"ignored": "don't import these rows", "none": "an order without a payment"}
+
 // statusOptions returns the usual meanings of an unknown status, and one other way to learn what has happened.
 func (t *table) statusOptions(c *column, label string) (options []Option) {
 	if label != join.HideEmails(label) { // it can't be shown
 		return t.optionsFor("status")
 	}
 	for _, meaning := range UsualMeanings {
-		options = append(options, Option{statusFlag, label + "=" + meaning, c.tally([]string{label}), []string{}, nil})
+		summary := cmp.Or(Explained[meaning], c.tally([]string{label}))
+		options = append(options, Option{statusFlag, label + "=" + meaning, summary, []string{}, nil})
 	}
 	for _, other := range t.candidates("status") {
 		if other != c && !other.isRead && other.hasKnownLabel() {

@@ -39,7 +39,8 @@ func NewFeature(c *core.Server, events bodies.Events, countedAt func() time.Time
 		uploads.ShopZone = func() string { return c.Settings.Shop().Location().String() }
 	}
 	routes := &imports.Routes{Server: c.Routes, Uploads: uploads, Register: service, Events: events, CountedAt: countedAt,
-		OrderRetention: cfg.Orders.Retention, Demo: c.DemoShop != nil, UpFolder: c.UpFolder,
+		OrderRetention: cfg.Orders.Retention, FactsRetention: cfg.Facts.Retention,
+		Demo: c.DemoShop != nil, UpFolder: c.UpFolder,
 		ReadAhead: c.Tables.Orders.ReadAhead, Page: c.Tables.Orders.ReadPage, StoredValue: cfg.StoredValue,
 		Partitions: func() int32 {
 			states, _ := c.Tables.Orders.Partitions() // without them, no import gets past its first request for orders

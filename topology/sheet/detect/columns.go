@@ -202,6 +202,15 @@ func (t *table) orderIDScore(c *column) float64 {
 	return when(isID && score > 0, max(score*float64(c.filled)/float64(max(1, t.Rows)), minScore+0.01))
 }
 
+// dropLedgerAccount stops reading a plain "account" as the customer if it differs within an order, as an account in the
+// shop's books does.
+func (t *table) dropLedgerAccount() {
+	if c := t.fields["customer_id"]; c != nil && c.words.only("account") && !t.isGiven("customer_id") &&
+		slices.ContainsFunc(t.orders, c.varies) {
+		delete(t.fields, "customer_id")
+	}
+}
+
 // replaceCashier handles tables in which the "user" is the employee who made the sale: a partner or client has more
 // different ids.
 func (t *table) replaceCashier() {
@@ -260,7 +269,7 @@ const timeNames = "date time timestamp datetime ts at on created createdat updat
 
 // isTime reports whether the column holds times. Numbers count only if the name says so.
 func (c *column) isTime() bool {
-	return c.times.isUsual() && (!c.numbers.isUsual() || c.words.has(timeNames))
+	return c.times.isUsual() && (!c.numbers.isUsual() && c.rounded == "" || c.words.has(timeNames))
 }
 
 // timeField returns the field that the column's name suggests, should it hold times.

@@ -123,6 +123,7 @@ func (t *table) recognize(ctx context.Context, all []*sheet.Table, answers Answe
 	if err := t.group(ctx); err != nil {
 		return err
 	}
+	t.dropLedgerAccount()
 	if t.IsEvents = t.isEventLog(); !t.IsEvents {
 		t.kind = t.ownKind()
 	}

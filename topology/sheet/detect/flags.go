@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"weir/topology/event"
 	"weir/topology/sheet/join"
@@ -98,6 +99,7 @@ func (t *table) readMarks(tables []*table) {
 		case isGiven || t.kind != join.Orders || marks == returnMarks && has(tables, join.Refunds) || t.areUndone(rows):
 		default:
 			t.doubtMark(c, values, rows)
+			t.readPaidBesideMarks(c, has(tables, join.Payments))
 		}
 	}
 }
@@ -177,6 +179,23 @@ func (t *table) listValues(c *column, marked, later []string) {
 	t.Mappings[0].Statuses[c.name] = byValue
 }
 
+// readPaidBesideMarks gives the known values of the orders' own status their steps, if nothing else says what was paid.
+// Where drafts outnumber them, the column is only read for its marks, and "Closed" would otherwise mean no step.
+func (t *table) readPaidBesideMarks(c *column, hasPayments bool) {
+	m := t.Mappings[0]
+	if hasPayments || !t.isOwnStatus(c) || len(m.Statuses) > 1 || m.Columns["paid_at"]+m.Columns["paid"] != "" {
+		return
+	}
+	for value, steps := range t.statusesOf(c, "order", false) {
+		if _, isListed := m.Statuses[c.name][value]; isListed && slices.Contains(steps, join.Paid) {
+			m.Statuses[c.name][value] = steps
+			t.Assumed = slices.DeleteFunc(t.Assumed, func(text string) bool {
+				return text == nothingIsPaid || strings.HasPrefix(text, "the values of "+c.name+",")
+			})
+		}
+	}
+}
+
 // doubtMark leaves the marked values unlisted, so that join reports their rows as in doubt.
 func (t *table) doubtMark(c *column, values []string, rows [][]string) {
 	sum := 0.0
@@ -190,7 +209,7 @@ func (t *table) doubtMark(c *column, values []string, rows [][]string) {
 		}
 	}
 	t.listValues(c, values, nil)
-	t.assume(fmt.Sprintf("%d of %d rows, worth %.2f, count as sales although their %s is %q. To read that: "+
+	t.assume(fmt.Sprintf("%d of %d rows, worth %.2f, count as orders although their %s is %q. To read that: "+
 		"--column %q. To ignore it: --column %q", len(rows), len(t.sample), sum, c.name, values[0],
 		statusField+"="+c.name, statusField+"="+other))
 }

@@ -293,9 +293,11 @@ func (t *table) explainPayments(m join.Mapping, tables []*table) {
 		}
 	}
 	if !isPaid {
-		t.assume("no column says that an order was paid, so its value counts as ordered, but not in Sales")
+		t.assume(nothingIsPaid)
 	}
 }
+
+const nothingIsPaid = "no column says that an order was paid, so its value counts as ordered, but not in Sales"
 
 func (t *table) buildPayments(m *join.Mapping, tables []*table) {
 	f := t.fields
