@@ -304,6 +304,14 @@ export function importing(at) {
     await page.waitForSelector('text=Undo this import')
     await check(page, 'replaced orders')
     assert.equal(await orderCount(url), 3)
+
+    const sale = '1,2019-07-01,20.00,EUR,paid\n', payout = 'T1,2019-07-02,-15.00,EUR,paid\n'
+    await choose(page, url, { 'july.csv': 'Order ID,Date,Total,Currency,Status\n' + sale + payout })
+    await shows(page, 'the question', panel('questions'), /1 negative amount without an order.*Lower Sales by €15\.00/)
+    await check(page, 'a negative row')
+    await page.check('text=Leave them out')
+    await page.click('text=Continue')
+    await shows(page, 'the sales to come', text('.connect-headline'), /Sales in these files: €20\.00/)
     await close(page)
     await stop()
   })

@@ -115,8 +115,8 @@ func (u *Understanding) negativeQuestion() (_ Question, isOpen bool) {
 		if q.Options == nil {
 			q.Text, q.Options = "Should the refunds without an order count?", []Option{lowerSales(doubles, u.zone())}
 		}
-		q.Text += fmt.Sprintf(" The same amount is also marked as refunded in an order's own row, for %s. It may count "+
-			"twice.", spelling.Count(int64(len(doubles)), "refund"))
+		q.Text += fmt.Sprintf(" %s may count twice, because an order's own row shows the same amount as refunded.",
+			spelling.Count(int64(len(doubles)), "refund"))
 		q.Options = append(q.Options, joined(append(once, crosscheck.Option{Flag: q.Flag, Answer: acceptRefunds}),
 			"count each refund once, by its negative row"))
 	}
@@ -145,7 +145,8 @@ func (u *Understanding) withoutOwnRefunds() (answers []crosscheck.Option) {
 func lowerSales(refunds []money, zone *time.Location) Option {
 	o, byCurrency := Option{Flag: "--accept", Answer: acceptRefunds}, map[string]int64{}
 	for i, m := range refunds {
-		if byCurrency[m.currency] += m.minor; i < sampleOrders {
+		byCurrency[m.currency] += m.minor
+		if i < sampleOrders {
 			day := m.at.Time().In(zone).Format(time.DateOnly)
 			o.Samples = append(o.Samples, event.FormatMoney(-m.minor, m.currency)+" on "+day)
 		}

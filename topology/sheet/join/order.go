@@ -95,7 +95,7 @@ func (r *row) isIgnoredOrder() bool {
 
 func (r *row) isPriced() bool { return r.has("total") && !r.decimal("total").IsNeg() }
 
-// markSkippedOrder tells the rows of an order that the order itself is left out, so that no refund of it lowers Sales.
+// markSkippedOrder notes on an order's rows that the order is left out, so that none of its refunds lowers Sales.
 func markSkippedOrder(rows []*row) {
 	for _, r := range rows {
 		r.hasSkippedOrder = true

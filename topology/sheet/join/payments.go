@@ -224,7 +224,8 @@ func (o *order) addRefunds(rows []*row) {
 		r := parts[0]
 		f := fact{event: s.event, currency: o.currencyOf(r), from: r, isSummary: r.in.Summaries}
 		amount, extras, hasAmount := o.refundOf(parts)
-		if f.amount, f.hasAmount = max(0, amount+extras), hasAmount; !f.hasAmount {
+		f.amount, f.hasAmount = max(0, amount+extras), hasAmount
+		if !hasAmount {
 			dropAll(parts, noAmount)
 		} else if f.amount == 0 {
 			dropAll(parts, zeroRefund)

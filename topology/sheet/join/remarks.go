@@ -90,7 +90,7 @@ var (
 	withoutID    = remark{outcome: Skipped, text: "it has no id to look it up by"}
 	zeroRefund   = remark{outcome: Skipped, text: "it is a return or refund of no money"}
 	paidAlready  = remark{outcome: Skipped, text: "it has no amount, and another payment has paid the whole order"}
-	notRefund    = remark{outcome: Skipped, text: "it is negative, and is said to be no refund"}
+	notRefund    = remark{outcome: Skipped, text: "it is negative, but isn't a refund"}
 	notCompleted = remark{outcome: Skipped, text: "its status says that no money has moved"}
 
 	withoutOrder = remark{outcome: Noted, text: "its order isn't in the files, so it counts without one"}
