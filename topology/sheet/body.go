@@ -210,10 +210,10 @@ var totalLabel = regexp.MustCompile(`(?i)^((grand|sub|overall|report)[ -]?)?` +
 	`(totals?|sum|summe|gesamt(summe|ergebnis|betrag)?|zwischensumme|ergebnis|totale|totales|totaal|totalt|somme|suma|` +
 	`summa|razem|итого|合計|合计|总计)( (général|general|geral|orders|sales|amount))?( ?\(.*\))? ?:?$`)
 
-// isTotal reports whether a row sums up the rows above it. Such a row has a label and numbers. If it has no label, it
+// isTotal reports whether a row sums up the other rows. Such a row has a label and numbers. If it has no label, it
 // is at the end of the table and has sums: one if its first cell is empty, two if that counts the rows, or else three.
 func (b *body) isTotal(all, cells []string) bool {
-	if b.count == 0 || len(cells) < 2 {
+	if len(cells) < 2 {
 		return false
 	}
 	hasLabel, hasGap, sums := false, false, 0
@@ -231,6 +231,9 @@ func (b *body) isTotal(all, cells []string) bool {
 			return false
 		}
 		hasLabel = true
+	}
+	if b.count == 0 { // it may sum up the rows below it
+		return cells[0] != "" && isTotalLabel(cells[0]) && cells[1] == ""
 	}
 	for i, cell := range cells {
 		n, ok := roughNumber(cell)

@@ -156,7 +156,7 @@ func (u *Understanding) obstacle(command func(Option) string) error {
 		lines = append(lines, q.lines(command)...)
 	}
 	if len(u.Questions) > 1 && command != nil {
-		lines = append(lines, "", fmt.Sprintf("answer all %d questions in one command", len(u.Questions)))
+		lines = append(lines, "", fmt.Sprintf("add the flags of all %d answers to one command", len(u.Questions)))
 	}
 	switch {
 	case len(lines) > 0:

@@ -89,6 +89,7 @@ var checks = []check{
 	{"currency", (*table).checkCurrency, []string{currencyFlag, "types", "total"}},
 	{"status", (*table).checkStatuses, []string{"types"}},
 	{"unread", (*table).checkUnreadStatus, []string{"types", "status", "total"}},
+	{"balance", (*table).checkBalance, []string{"types", "status", "total"}},
 	{"attempts", (*table).checkAttempts, []string{"types", "status", "total"}},
 	{"dates", (*table).checkDates, []string{dateOrderFlag}},
 	{"later", (*table).checkLaterTimes, []string{dateOrderFlag, "types", "dates", "status"}},

@@ -13,7 +13,7 @@
 //	lines.go      checks the lines against the orders' own totals
 //	unproven.go   checks for wrong ids and amounts, which are only needed without the shop's figures
 //	extras.go     checks for shipping, tax and discounts that an amount lacks, for empty amounts, and for cents
-//	paid.go       finds the unread columns that may say what was paid
+//	paid.go       finds the unread columns that may say what was paid, and asks about them
 //	times.go      checks times against each other, the clock, the status and a column of zones
 //	labels.go     checks for unread statuses, types of rows and currencies
 package crosscheck

@@ -81,8 +81,12 @@ func (t *table) checkRepeats() (string, []Option) {
 	answers := append(t.columnOptions(map[string]string{"order_id": sale.source}), t.columnOptions(columns)...)
 	grouped := answers[0]
 	grouped.Summary, grouped.Samples, grouped.Also = "such rows are one order: "+t.sumOf(once, 1), []string{}, answers[1:]
-	return fmt.Sprintf("there is no order id, so each row counts as an order, and %s has the %s. But %s repeat the "+
-		"time and the total of another row. Are such rows the lines of one order?", total.name, t.sum("total", total, 1),
+	cause := "there is no order id"
+	if id := t.field("order_id"); id != nil {
+		cause = "no two rows have the same " + id.name
+	}
+	return fmt.Sprintf("%s, so each row counts as an order, and %s has the %s. But %s repeat the time and the total of "+
+		"another row. Are such rows the lines of one order?", cause, total.name, t.sum("total", total, 1),
 		t.outOf(len(t.rows)-len(sales), len(t.rows), "rows")), []Option{grouped}
 }
 

@@ -189,9 +189,7 @@ func (t *table) readPaidBesideMarks(c *column, hasPayments bool) {
 	for value, steps := range t.statusesOf(c, "order", false) {
 		if _, isListed := m.Statuses[c.name][value]; isListed && slices.Contains(steps, join.Paid) {
 			m.Statuses[c.name][value] = steps
-			t.Assumed = slices.DeleteFunc(t.Assumed, func(text string) bool {
-				return text == nothingIsPaid || strings.HasPrefix(text, "the values of "+c.name+",")
-			})
+			t.Assumed = slices.DeleteFunc(t.Assumed, func(text string) bool { return text == nothingIsPaid })
 		}
 	}
 }
@@ -209,6 +207,8 @@ func (t *table) doubtMark(c *column, values []string, rows [][]string) {
 		}
 	}
 	t.listValues(c, values, nil)
+	saysUnread := func(text string) bool { return strings.HasPrefix(text, "the values of "+c.name+",") }
+	t.Assumed = slices.DeleteFunc(t.Assumed, saysUnread)
 	t.assume(fmt.Sprintf("%d of %d rows, worth %.2f, count as orders although their %s is %q. To read that: "+
 		"--column %q. To ignore it: --column %q", len(rows), len(t.sample), sum, c.name, values[0],
 		statusField+"="+c.name, statusField+"="+other))

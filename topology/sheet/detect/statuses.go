@@ -298,7 +298,7 @@ func (t *table) isEventLog() bool {
 		return false // several attempts to pay
 	}
 	total := cmp.Or(t.money.totals...)
-	isCreditNote := func(row []string) bool { return total.number(row) < 0 || t.quantity(row) < 0 }
+	isReturn := func(row []string) bool { return t.quantity(row) < 0 }
 	return slices.ContainsFunc(t.columns, func(c *column) bool {
 		isType := c.score("type") > minScore || t.statusStream(c) != ""
 		if !isType || c.says("payout fee") { // a ledger has these
@@ -306,7 +306,7 @@ func (t *table) isEventLog() bool {
 		}
 		return c.isStatus("order") && len(sets)*10 >= len(t.sample) && share(sets, func(rows [][]string) bool {
 			return c.varies(rows) && at.varies(rows) && !t.fields["items.product_id"].varies(rows) &&
-				!t.fields["customer_id"].varies(rows) && !slices.ContainsFunc(rows, isCreditNote)
+				!t.fields["customer_id"].varies(rows) && !total.varies(rows) && !slices.ContainsFunc(rows, isReturn)
 		}) > 0.5
 	})
 }

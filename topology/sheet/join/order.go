@@ -67,7 +67,7 @@ func joinOrder(id string, rows []*row, customer func(id string) *row) *order {
 		kind := kindOf(r, rows)
 		byKind[kind] = append(byKind[kind], r)
 	}
-	o.place(byKind[Orders])
+	o.place(byKind[Orders], len(byKind[Payments])+len(byKind[Refunds]) > 0)
 	if len(byKind[Orders]) == 0 {
 		o.placeByPayments(byKind[Payments])
 	} else if o.head == nil {
@@ -193,10 +193,25 @@ func (r *row) siblingsIn(all []*row) *siblings {
 	return r.siblings
 }
 
-// place joins the rows that describe the order itself.
-func (o *order) place(rows []*row) {
+// withoutCancelled drops the lines that were cancelled unpaid while others were paid, and returns the rest.
+// Sales counts a paid order's whole value, so they mustn't be a part of it.
+func withoutCancelled(lines []*row) []*row {
+	isPaid := func(r *row) bool { return r.steps&(paid|cancelled) == paid }
+	if slices.ContainsFunc(lines, isPaid) {
+		dropAll(filter(lines, func(r *row) bool { return r.steps&(paid|cancelled) == cancelled }), cancelledLine)
+	}
+	return filter(lines, (*row).isUsed)
+}
+
+// place joins the rows that describe the order itself. Stated amounts, and rows of payments or refunds, outweigh
+// a line's status.
+func (o *order) place(rows []*row, hasMoneyRows bool) {
 	versions := versionsOf(rows)
 	o.lines = mergeVersions(versions)
+	statesMoney := func(r *row) bool { return r.has("total", "paid") || !r.decimal("refunded").IsZero() }
+	if !hasMoneyRows && !slices.ContainsFunc(rows, statesMoney) {
+		o.lines = withoutCancelled(o.lines)
+	}
 	head := &row{}
 	for _, v := range versions {
 		used := filter(v.rows, (*row).isUsed)

@@ -93,6 +93,8 @@ var (
 	notRefund    = remark{outcome: Skipped, text: "it is negative, but isn't a refund"}
 	notCompleted = remark{outcome: Skipped, text: "its status says that no money has moved"}
 
+	cancelledLine = remark{outcome: Skipped, text: "the line was cancelled, and only the rest of its order was paid"}
+
 	withoutOrder = remark{outcome: Noted, text: "its order isn't in the files, so it counts without one"}
 	namesNoOrder = remark{outcome: Noted, text: "it has no order id, so its money belongs to no order"}
 	standalone   = remark{outcome: Noted, text: "it is a refund without an order, and lowers Sales on its own day"}

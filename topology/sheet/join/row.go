@@ -24,13 +24,13 @@ type row struct {
 
 	unreadable []form // of its cells that aren't the time, number or currency that they should be
 
-	siblings  *siblings // nil until they are needed
-	isCredit  bool      // it is in a table of orders or lines, but gives money back
+	siblings *siblings // nil until they are needed
+	isCredit bool      // it is in a table of orders or lines, but gives money back
 
-	isStandalone    bool // it is a refund that counts in Sales without an order
-	hasSkippedOrder bool // the files have its order, but that is left out
-	isTold    bool      // one of its steps has become a fact
-	redundant *remark   // why one of its steps hasn't
+	isStandalone    bool    // it is a refund that counts in Sales without an order
+	hasSkippedOrder bool    // the files have its order, but that is left out
+	isTold          bool    // one of its steps has become a fact
+	redundant       *remark // why one of its steps hasn't
 
 	verdict *remark  // why it isn't used
 	notes   []remark // that leave it in use
