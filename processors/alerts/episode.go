@@ -337,7 +337,21 @@ func (s *step) rename(a *table.Alert, id string, existed, piece bool) {
 		a.Formerly = append(a.Formerly, a.Id)
 		s.touch(a, alert.TypeMoved, a.Id)
 	}
+	if a.Id != id {
+		s.resumeRevisions(a, id)
+	}
 	a.Id = id
+}
+
+// resumeRevisions raises the revision of an alert that takes an id which another may have had. An event's id is made of
+// both, so a reader would otherwise take its events for old ones. A full list of former ids may have lost the id.
+func (s *step) resumeRevisions(a *table.Alert, id string) {
+	for _, other := range s.row.Alerts {
+		mayHaveHad := other.Id == id || slices.Contains(other.Formerly, id) || len(other.Formerly) >= maxFormerly
+		if other.Rule == a.Rule && mayHaveHad {
+			a.Revision = max(a.Revision, other.Revision)
+		}
+	}
 }
 
 // tidyFormer keeps each id in one place: former ids that an alert has again are no former ones.

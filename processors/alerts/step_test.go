@@ -31,14 +31,15 @@ type desk struct {
 	watermark  event.UnixMilli
 	row        []byte
 	beside     map[string][]byte
-	told       []string // type and alert id
+	told       []string         // type and alert id
+	revisions  map[string]int64 // the last one that was told, by alert id
 	counts     map[string]int64
 	out        Output
 }
 
 func newDesk(t testing.TB, rules ...*rule.Rule) *desk {
 	d := &desk{t: t, rules: map[string]*rule.Rule{}, grace: 24 * time.Hour, retention: DefaultRetention, partitions: 1,
-		beside: map[string][]byte{}, counts: map[string]int64{}}
+		beside: map[string][]byte{}, counts: map[string]int64{}, revisions: map[string]int64{}}
 	for _, r := range rules {
 		d.rules[r.ID] = r
 	}
@@ -86,7 +87,11 @@ func (d *desk) step(in Input) *Output {
 		}
 	}
 	for i := range d.out.Tell {
-		d.told = append(d.told, d.out.Tell[i].Type+" "+d.out.Tell[i].Alert.Id)
+		a := d.out.Tell[i].Alert
+		if a.Revision <= d.revisions[a.Id] {
+			d.t.Errorf("alert %s has revision %d after %d", a.Id, a.Revision, d.revisions[a.Id])
+		}
+		d.told, d.revisions[a.Id] = append(d.told, d.out.Tell[i].Type+" "+a.Id), a.Revision
 	}
 	for _, c := range d.out.Counts {
 		d.counts[c.Name] += c.N
@@ -261,6 +266,22 @@ func TestAHitBeforeTheStartMovesAnAlert(t *testing.T) {
 	d.feed(withdrawn(found("velocity", 2, 4)))
 	if a := d.only(); a.Id != idAt(10) || !slices.Equal(a.Formerly, []string{idAt(4)}) || a.Status != alert.Confirmed {
 		t.Errorf("back at its former start it is %v", a)
+	}
+}
+
+func TestAFormerIDThatComesBackGoesOnWithItsRevisions(t *testing.T) {
+	for _, moves := range []int{2, 2 * maxFormerly} {
+		d := newDesk(t, velocity())
+		for n := range moves + 1 {
+			d.feed(found("velocity", uint64(n), 6*n))
+		}
+		for n := range moves {
+			d.feed(withdrawn(found("velocity", uint64(n), 6*n)))
+		}
+		d.feed(found("velocity", 0, 0)) // too far from the last hit to join it
+		if a := d.standing()[0]; a.Id != idAt(0) || a.Revision <= int64(moves) {
+			t.Errorf("after %d moves, alert %s has revision %d", moves, a.Id, a.Revision)
+		}
 	}
 }
 
