@@ -239,6 +239,9 @@ func (u *Understanding) coincidence(t trial) string {
 	}) {
 		return ""
 	}
+	if few == many {
+		return "; this order id isn't needed for the shop's number, so the match may be a coincidence"
+	}
 	return fmt.Sprintf("; this order id gives %s instead of %d, so the match may be a coincidence",
 		spelling.Count(t.Preview.Orders, "order"), u.Preview.Orders)
 }

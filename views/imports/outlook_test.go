@@ -343,7 +343,7 @@ func TestAnImportSaysIfItsOrdersAreTooOldToBeKept(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if strings.Contains(r.Text(), "older than facts.retention") != isTooOld {
+		if strings.Contains(r.Text(), "older than the history") != isTooOld {
 			t.Errorf("with %d days, the report is:\n%s", days, r.Text())
 		}
 	}

@@ -256,6 +256,8 @@ func (u *Understanding) doubtQuestions() []Question {
 				q.Text, q.Options = "Are these different orders?", []Option{joined(answers, "one order for each id and time")}
 			} else if unknown >= 0 && strings.Contains(r.Fix, "--status") {
 				q = u.Statuses[unknown].question("and weir doesn't know that status")
+			} else if types := u.source.samples.NegativeTypes(t.Name); types != nil && strings.Contains(r.Text, "negative") {
+				q.Text, q.Options = "Do these rows belong to the sales?", optionsOf(types)
 			}
 			q.Text = fmt.Sprintf("%s: %d of %d rows are in doubt: %s. %s", t.Name, rows[key], t.Read, r.Text, q.Text)
 			q.Options = append(q.Options, accept)

@@ -142,7 +142,7 @@ func (u *Understanding) noteOldOrders(s *Status) {
 	since := s.Time.Add(-time.Duration(s.FactsKeptSeconds) * time.Second)
 	if s.FactsKeptSeconds > 0 && u.Preview.Orders > 0 && u.Preview.First.Before(since) {
 		u.Preview.Notes = append(u.Preview.Notes, "orders before "+since.In(s.zone()).Format(time.DateOnly)+" are older "+
-			"than facts.retention. They leave the reports when the import can no longer be undone, unless you raise that")
+			"than the history that weir keeps (facts.retention). They leave the reports once the import can't be undone")
 	}
 }
 

@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"iter"
 	"slices"
 	"strings"
@@ -156,7 +155,7 @@ func (u *Understanding) obstacle(command func(Option) string) error {
 		lines = append(lines, q.lines(command)...)
 	}
 	if len(u.Questions) > 1 && command != nil {
-		lines = append(lines, "", fmt.Sprintf("add the flags of all %d answers to one command", len(u.Questions)))
+		lines = append(lines, "", "each of these commands answers one question, so combine their flags")
 	}
 	switch {
 	case len(lines) > 0:

@@ -211,6 +211,9 @@ func (t *table) checkAmounts() (string, []Option) {
 		if text == "" {
 			text, rivals = t.outdone(amount, values)
 		}
+		if text == "" && !t.isProven() {
+			text, rivals = t.afterFee(amount)
+		}
 	}
 	if text == "" {
 		return "", nil

@@ -100,14 +100,14 @@ func (t *table) checkStatuses() (string, []Option) {
 }
 
 // checkUnreadStatus asks about rows that count as sales, although a status that isn't read calls them refunded or
-// cancelled. A line's status may say so while its order's doesn't.
+// cancelled. A line's status may say so while its order's doesn't. If no status is read, any column may have them.
 func (t *table) checkUnreadStatus() (string, []Option) {
 	if t.m.Rows != join.Orders && t.m.Rows != join.Lines || t.isAnswered("status") || t.isProven() {
 		return "", nil
 	}
 	for _, c := range t.columns {
-		if c.isRead || t.m.Statuses[c.name] != nil || !c.says("status") ||
-			!c.says("product item line return refund") {
+		isOfLine := c.says("status") && c.says("product item line return refund")
+		if c.isRead || t.m.Statuses[c.name] != nil || !isOfLine && (t.hasKnownStatus() || !c.hasProgress()) {
 			continue
 		}
 		var missed []string
@@ -192,6 +192,41 @@ func (c *column) hasKnownLabel() bool {
 		meant, _ := infer.Status(infer.Translate(label), "order")
 		return meant != 0
 	})
+}
+
+// hasProgress reports whether one of the column's values says that an order was paid or shipped. A list of reasons for
+// cancellations has no such value.
+func (c *column) hasProgress() bool {
+	return slices.ContainsFunc(c.commonLabels(), func(label string) bool {
+		meant, _ := infer.Status(infer.Translate(label), "order")
+		return meant == event.PaymentCaptured || meant == event.ShipmentDispatched || meant == event.ShipmentDelivered
+	})
+}
+
+// NegativeTypes returns an answer for each value of an unread type that only negative rows of a guess have. It skips
+// those rows, as is right for fees.
+func (s *Tables) NegativeTypes(name string) (options []Option) {
+	t := s.named(name)
+	if t == nil || !t.IsGuess || t.isAnswered("status") {
+		return nil
+	}
+	amount := t.chosen(t.amountField())
+	for _, c := range t.matching(func(c *column) bool { return !c.isRead && c.says(typeNames) }) {
+		negative := map[string]int{}
+		for i := range t.rows {
+			if amount.number(i) < 0 {
+				negative[c.cell(i)]++
+			}
+		}
+		for _, label := range c.commonLabels() {
+			if negative[label] == c.labels[label] && label == join.HideEmails(label) {
+				options = append(options, Option{Flag: statusFlag, Answer: label + "=" + join.Ignored, Samples: []string{},
+					Summary: "skip the rows whose " + c.name + " is " + quote(label) + ", as for fees",
+					Also:    []Option{t.option("status", c)}})
+			}
+		}
+	}
+	return options
 }
 
 // hasKnownStatus reports whether a status that is read says that something has happened.

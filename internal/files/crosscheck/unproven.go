@@ -135,6 +135,29 @@ func (t *table) belowTotalsRow() string {
 		t.outOf(n, len(t.orders), "orders"))
 }
 
+// afterFee describes an amount that is what remains of an unread column after a fee, and returns that column.
+func (t *table) afterFee(amount *column) (text string, gross []*column) {
+	const maxFees = 8 // each is compared with every amount
+	fees := t.matching(func(c *column) bool { return !c.isRead && c.says("fee fees commission") && c.isNumeric() })
+	for _, fee := range fees[:min(len(fees), maxFees)] {
+		for _, c := range t.amounts() {
+			var charged, fitting int
+			for i := range t.rows {
+				if fee.number(i) != 0 && amount.number(i) > 0 {
+					charged++
+					if math.Abs(c.number(i)-math.Abs(fee.number(i))-amount.number(i)) < aCent {
+						fitting++
+					}
+				}
+			}
+			if !c.isRead && areMost(fitting, charged) {
+				return fmt.Sprintf("%s is what remains of %s after %s", amount.name, c.name, fee.name), []*column{c}
+			}
+		}
+	}
+	return "", nil
+}
+
 // belowRefunds describes an amount from which the refunds seem to be deducted already.
 func (t *table) belowRefunds(amount *column, values []float64) string {
 	c, refunded, below := t.field("refunded"), 0, 0

@@ -114,8 +114,7 @@ func (t *table) recognize(ctx context.Context, all []*sheet.Table, answers Answe
 	}
 	t.findColumns()
 	t.findAmounts()
-	if t.Preset = preset.RecognizeAmong(ctx, t.Table, all); t.Preset != "" {
-		t.usePreset(ctx)
+	if t.Preset = preset.RecognizeAmong(ctx, t.Table, all); t.Preset != "" && t.usePreset(ctx) {
 		return nil
 	}
 	t.findByArithmetic()
@@ -136,11 +135,23 @@ func names(source, column string) bool {
 		strings.Contains(source, "{"+column+"}")
 }
 
-func (t *table) usePreset(ctx context.Context) {
+// usePreset reads the table as its known export. It reports false if that lacks a column and the user has named the
+// order id, so that the columns are guessed.
+func (t *table) usePreset(ctx context.Context) (isSettled bool) {
 	mappings, err := preset.Mappings(t.Preset, t.Table.Header)
-	if err != nil {
-		t.LeftOut, t.isForeign = err.Error(), !slices.Contains(preset.Names(), t.Preset)
-		return
+	_, hasOwnID := t.given["order_id"]
+	switch isKnown := slices.Contains(preset.Names(), t.Preset); {
+	case err == nil:
+	case !isKnown:
+		t.LeftOut, t.isForeign = err.Error(), true
+		return true
+	case hasOwnID:
+		t.Preset = ""
+		return false
+	default:
+		t.LeftOut = err.Error() + ". To have its columns guessed instead, name its order id: --column order_id=NAME, " +
+			"or --column order_id= if each row is an order"
+		return true
 	}
 	t.Mappings, t.Assumed = mappings, preset.Notes(ctx, t.Preset, t.Table)
 	if _, ok := t.given[statusField]; ok {
@@ -154,6 +165,7 @@ func (t *table) usePreset(ctx context.Context) {
 		}
 	}
 	t.kind = cmp.Or(t.kind, join.Orders)
+	return true
 }
 
 // leaveOutSummaries leaves out the tables that would count sales as orders that aren't, or count them twice.
