@@ -233,15 +233,18 @@ func withFound(answer, found []string) []string {
 	return answer
 }
 
-// withPayment adds the payment that steps imply: before a refund or dispute, and before a parcel if the column's other
-// parcels are paid.
+// withPayment adds the payment that steps imply: before a refund or dispute, and before a parcel if all of the column's
+// other parcels are paid, apart from returned ones.
 func withPayment(steps []string, m *join.Mapping, column string) []string {
 	hasParcel := func(steps []string) bool { return hasAny(steps, parcelSteps...) }
 	isPaid := m.Rows != join.Refunds && m.Rows != join.Disputes &&
 		(slices.Contains(steps, join.Refunded) || slices.Contains(steps, join.Disputed))
+	var hasPaid, hasUnpaid bool
 	for _, other := range m.Statuses[column] {
-		isPaid = isPaid || hasParcel(steps) && hasParcel(other) && slices.Contains(other, join.Paid)
+		hasPaid = hasPaid || hasParcel(other) && hasAny(other, join.Paid)
+		hasUnpaid = hasUnpaid || hasParcel(other) && !hasAny(other, join.Paid, join.Returned)
 	}
+	isPaid = isPaid || hasParcel(steps) && hasPaid && !hasUnpaid
 	if isPaid && !slices.Contains(steps, join.Paid) {
 		return append([]string{join.Paid}, steps...)
 	}

@@ -200,7 +200,7 @@ func (t *table) checkAmounts() (string, []Option) {
 		}
 		if text != "" {
 			return text + ". Is it the amount of a line?",
-				with([]Option{t.option("items.total", amount)}, t.otherAmounts(amount)...)
+				with(append(t.partOfLines(), t.option("items.total", amount)), t.otherAmounts(amount)...)
 		}
 		if !t.isProven() {
 			if repeats := t.repeatedTotal(amount); repeats != "" {
@@ -244,6 +244,19 @@ func (t *table) differingTotals() string {
 		}
 	}
 	return ""
+}
+
+// partOfLines returns the answer that adds an order up from its lines, if the tax or shipping in its total is a line's.
+func (t *table) partOfLines() []Option {
+	hasLines := t.m.Columns["items.total"]+t.m.Columns["items.price"] != ""
+	for _, c := range t.sources("total") {
+		if hasLines && (c.meaning == "tax" || c.meaning == "shipping") && slices.ContainsFunc(t.orders, c.varies) {
+			o := t.option("items."+c.meaning, c)
+			o.Summary, o.Also = "add up the lines, each with its "+c.name, t.columnOptions(map[string]string{"total": ""})
+			return []Option{o}
+		}
+	}
+	return nil
 }
 
 // hasAmountsElsewhere reports whether another table can give the table's rows their amounts.

@@ -30,13 +30,39 @@ func checkExtra(kind string) func(*table) (string, []Option) {
 			return "", nil
 		}
 		lacking := t.lacking(kind, amount)
-		if len(lacking) == 0 {
+		if len(lacking) == 0 && kind == "tax" {
+			return t.checkTaxRate(amount)
+		} else if len(lacking) == 0 {
 			return "", nil
 		}
 		verb := either(kind == "discount", "subtracted", "added")
 		return fmt.Sprintf("%s isn't read, and doesn't seem to be in %s. As it is read, the table has the %s. Should it "+
 			"be %s?", lacking[0].name, amount.name, t.sumOf(t.values(), 1), verb), t.extraOptions(kind, amount, lacking)
 	}
+}
+
+// checkTaxRate asks whether tax comes on top of the lines, if a table has a percentage of tax and no amount of it.
+func (t *table) checkTaxRate(amount *column) (string, []Option) {
+	isTaxAmount := func(c *column) bool { return c.meaning == "tax" && (c.isRead || c.isCustomers()) }
+	if !strings.HasPrefix(t.amountField(), "items.") || amount.says(allIn) || t.isAnswered("items.tax_percent") ||
+		t.isProven() || slices.ContainsFunc(t.amounts(), isTaxAmount) {
+		return "", nil
+	}
+	for _, c := range t.columns {
+		isRate := !c.isRead && c.says("tax") && (c.says("rate percent percentage pct") || strings.Contains(c.name, "%"))
+		if !isRate || !slices.ContainsFunc(c.parsed(), func(n float64) bool { return n > 1 }) {
+			continue
+		}
+		taxed := t.values()
+		for i := range t.rows {
+			taxed = append(taxed, t.valueAs(t.amountField(), amount, []int{i})*c.number(i)/100)
+		}
+		o := t.option("items.tax_percent", c)
+		o.Summary = t.sumOf(taxed, 1)
+		return fmt.Sprintf("%s isn't read, and nothing says whether %s includes that tax. As it is read, the table has "+
+			"the %s. Should it be added?", c.name, amount.name, t.sumOf(t.values(), 1)), []Option{o}
+	}
+	return "", nil
 }
 
 // hasTotalsElsewhere reports whether the rows are lines of orders that have a total, or their own extras.

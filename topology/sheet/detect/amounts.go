@@ -22,7 +22,7 @@ const (
 	notMoney = numberWords + ` date time status method type name category weight volume days age rating score points year
 		month count quantity qty items units exchange conversion zip phone installments sequential flag sessions orders
 		transactions customers visits rep person agent team territory region channel office org store outlet
-		sequence zone address`
+		sequence zone address pincode postcode`
 	notSales = `profit margin fee commission balance income cogs earnings payout budget target forecast predicted
 		average avg mean lifetime ltv previous credit change saved savings outstanding remaining salary loan expense
 		expenses benefit stock inventory ratio percent share redeemed insurance ad marketing`

@@ -137,7 +137,7 @@ func (in *reader) complain(r *row, f form, field, label, problem, cell string) {
 		r.drop(what)
 		return
 	case f == formMoney, f == formRate, f == formMark, f == formTime && field != "customer_created_at",
-		field == "items.quantity", field == "items.discount_percent":
+		field == "items.quantity", field == "items.discount_percent", field == "items.tax_percent":
 		what.outcome = Doubted
 	}
 	r.note(what)

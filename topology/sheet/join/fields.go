@@ -36,7 +36,8 @@ var ownFields = map[string]form{
 	"shipping": formMoney, "tax": formMoney, "discount": formMoney,
 	"items.total": formMoney, "items.discount": formMoney, "items.shipping": formMoney, "items.tax": formMoney,
 	"items.discount_rate": formRate, "items.discount_percent": formNumber, "items.duty": formMoney,
-	"held.tips": formMoney, "held.gift_cards": formMoney,
+	"items.tax_percent": formNumber,
+	"held.tips":         formMoney, "held.gift_cards": formMoney,
 	fraudField: formMark, chargebackField: formMark, knownAtField: formTime,
 }
 

@@ -53,6 +53,7 @@ export const FIELDS: Record<string, string> = {
   'items.discount': 'Line discount',
   'items.discount_rate': 'Line discount rate, as in 0.15',
   'items.discount_percent': 'Line discount percentage, as in 15',
+  'items.tax_percent': 'Tax percentage on top of a line, as in 19',
   'outcome.fraud': 'Marked as fraud',
 }
 
