@@ -304,7 +304,8 @@ func TestAScriptGetsEachQuestionAboveItsAnswers(t *testing.T) {
 	file := writeFile(t, "sales.csv", "Order ID,Date,Total,Status\nA1,03/05/2024,24.90,Paid\n")
 	code, _, errs := inProcess(t, "import", "--dry-run", "--server", "127.0.0.1:0", file)
 	for _, want := range []string{"weir: Is the day or the month first", "\n        day-first: ",
-		"\n          weir import ", "\n\n      What currency", "\n\n      each of these commands answers one question, so combine their flags\n"} {
+		"\n          weir import ", "\n\n      What currency",
+		"\n\n      each of these commands answers one question, so combine their flags\n"} {
 		if code != exitFailed || !strings.Contains(errs, want) {
 			t.Errorf("exit code %d; want %q in\n%s", code, want, errs)
 		}

@@ -32,7 +32,7 @@ type desk struct {
 	row        []byte
 	beside     map[string][]byte
 	told       []string         // type and alert id
-	revisions  map[string]int64 // the last one that was told, by alert id
+	revisions  map[string]int64 // the last published one, by alert id
 	counts     map[string]int64
 	out        Output
 }

@@ -114,7 +114,8 @@ func (t *table) recognize(ctx context.Context, all []*sheet.Table, answers Answe
 	}
 	t.findColumns()
 	t.findAmounts()
-	if t.Preset = preset.RecognizeAmong(ctx, t.Table, all); t.Preset != "" && t.usePreset(ctx) {
+	t.Preset = preset.RecognizeAmong(ctx, t.Table, all)
+	if t.Preset != "" && t.usePreset(ctx) {
 		return nil
 	}
 	t.findByArithmetic()
