@@ -180,7 +180,7 @@ export function Notation(answering: Answering) {
       </form>
       {doubts > 0 && (
         <p class="row wrap connect-note">
-          You have answered {plural(doubts, 'question')} about these files.
+          You have settled {plural(doubts, 'question')} about these files.
           <button class="btn s" disabled={busy} onClick={() => onAnswer({ ...answers, accept: [] })}>
             Ask again
           </button>
