@@ -4,6 +4,7 @@ import (
 	"context"
 	"os"
 	"runtime"
+	"runtime/metrics"
 	"time"
 
 	"weir/topology/cores"
@@ -27,6 +28,7 @@ const (
 	answerCPU      = 600 * time.Microsecond // at most; CPU time beyond that is other work
 	asksFor        = time.Minute            // after a checkout's request, more are expected
 	lookSooner     = 100 * time.Millisecond // how often crowding is checked meanwhile
+	longWait       = 25 * time.Millisecond  // for a thread; half of an answer's default timeout
 )
 
 // calmSlack is how late timers may fire in a calm process. While a goroutine runs, Go's monitor thread wakes every 20
@@ -55,31 +57,56 @@ type crowding struct{ askedAt, crowdedAt time.Time }
 
 func (c *crowding) expectsCheckouts(now time.Time) bool { return now.Sub(c.askedAt) < asksFor }
 
-// after records the cores used and the checkouts' requests per second since the last call, and reports whether the
-// process is crowded.
-func (c *crowding) after(used, requests float64, now time.Time) bool {
-	if requests > 0 {
+// after records the load since the last call, and reports whether the process is crowded. Other programs may leave it
+// too little CPU to look busy, so any other work counts if goroutines are queueing.
+func (c *crowding) after(l load, now time.Time) bool {
+	if l.requests > 0 {
 		c.askedAt = now
 	}
-	if c.expectsCheckouts(now) && used-requests*answerCPU.Seconds() >= busyCores {
+	otherWork := l.cores - l.requests*answerCPU.Seconds()
+	if c.expectsCheckouts(now) && (otherWork >= busyCores || otherWork > 0 && l.isQueueing) {
 		c.crowdedAt = now
 	}
 	return now.Sub(c.crowdedAt) < calmFor
 }
 
-// meter is the process's CPU time and its number of checkouts' requests at one moment.
-type meter struct {
-	at    time.Time
-	cpu   time.Duration
-	asked int64
+// load is what a process did between two readings of its meter.
+type load struct {
+	cores      float64
+	requests   float64 // of checkouts, per second
+	isQueueing bool    // a goroutine waited longWait for a thread
 }
 
-func (t Tuner) readMeter() meter { return meter{time.Now(), CPUTime(), t.Checkouts()} }
+// meter holds the process's running totals at one moment.
+type meter struct {
+	at        time.Time
+	cpu       time.Duration
+	asked     int64
+	longWaits uint64
+}
 
-// since returns the cores used and the requests per second since an earlier reading.
-func (m meter) since(earlier meter) (used, requests float64) {
+func (t Tuner) readMeter() meter {
+	return meter{time.Now(), CPUTime(), t.Checkouts(), countLongWaits()}
+}
+
+// since returns the load since an earlier reading.
+func (m meter) since(earlier meter) load {
 	seconds := m.at.Sub(earlier.at).Seconds()
-	return (m.cpu - earlier.cpu).Seconds() / seconds, float64(m.asked-earlier.asked) / seconds
+	return load{cores: (m.cpu - earlier.cpu).Seconds() / seconds, requests: float64(m.asked-earlier.asked) / seconds,
+		isQueueing: m.longWaits > earlier.longWaits}
+}
+
+// countLongWaits returns how often a goroutine has waited at least longWait for a thread. Go times one wait in eight.
+func countLongWaits() (count uint64) {
+	sample := []metrics.Sample{{Name: "/sched/latencies:seconds"}}
+	metrics.Read(sample)
+	waits := sample[0].Value.Float64Histogram()
+	for i, n := range waits.Counts {
+		if waits.Buckets[i] >= longWait.Seconds() {
+			count += n
+		}
+	}
+	return count
 }
 
 // ShareCores limits the process to one core while it is calm, gives it more threads while it is crowded, and otherwise
@@ -98,11 +125,10 @@ func (t Tuner) ShareCores(ctx context.Context) error {
 		m := t.readMeter()
 		now := m.at
 		if now.Sub(long.at) >= lookEvery { // over a shorter time, a few checkouts would look like load
-			used, _ := m.since(long)
-			long, isCalm = m, calm.after(used, engine.HasBacklog(), now)
+			isCalm = calm.after(m.since(long).cores, engine.HasBacklog(), now)
+			long = m
 		}
-		used, requests := m.since(short)
-		isCrowded := crowd.after(used, requests, now)
+		isCrowded := crowd.after(m.since(short), now)
 		is := state{isCalm && !isCrowded, isCrowded}
 		short, pause = m, lookEvery
 		if crowd.expectsCheckouts(now) {

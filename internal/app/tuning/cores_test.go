@@ -41,23 +41,26 @@ func TestOnlyCheckoutsBesideOtherWorkCrowdAProcess(t *testing.T) {
 	now := time.Now()
 	var c crowding
 	for _, step := range []struct {
-		what           string
-		span           time.Duration
-		used, requests float64
-		isCrowded      bool
+		what      string
+		span      time.Duration
+		load      load
+		isCrowded bool
 	}{
-		{"a backlog without checkouts", time.Minute, 1.8, 0, false},
-		{"many checkouts alone", time.Minute, 1.3, 1000, false},
-		{"many checkouts beside an import", time.Second, 1.8, 1000, true},
-		{"many checkouts after it", calmFor + time.Second, 0.6, 1000, false},
-		{"an import begins between two checkouts", lookSooner, 1, 0, true},
-		{"a pause in the import", time.Second, 0.1, 50, true},
-		{"after the import", calmFor, 0.1, 50, false},
-		{"an import at night", asksFor + calmFor, 1.8, 0, false},
+		{"a backlog without checkouts", time.Minute, load{cores: 1.8, isQueueing: true}, false},
+		{"many checkouts alone", time.Minute, load{cores: 1.3, requests: 1000}, false},
+		{"many checkouts beside an import", time.Second, load{cores: 1.8, requests: 1000}, true},
+		{"many checkouts after it", calmFor + time.Second, load{cores: 0.6, requests: 1000}, false},
+		{"an import begins between two checkouts", lookSooner, load{cores: 1}, true},
+		{"a pause in the import", time.Second, load{cores: 0.1, requests: 50}, true},
+		{"after the import", calmFor, load{cores: 0.1, requests: 50}, false},
+		{"checkouts alone on a busy machine", time.Second, load{cores: 0.1, requests: 250, isQueueing: true}, false},
+		{"light work that keeps nobody waiting", time.Second, load{cores: 0.4, requests: 250}, false},
+		{"catching up on a busy machine", lookSooner, load{cores: 0.4, requests: 250, isQueueing: true}, true},
+		{"an import at night", asksFor + calmFor, load{cores: 1.8, isQueueing: true}, false},
 	} {
 		var isCrowded bool
 		for end := now.Add(step.span); now.Before(end); now = now.Add(lookSooner) {
-			isCrowded = c.after(step.used, step.requests, now)
+			isCrowded = c.after(step.load, now)
 		}
 		if isCrowded != step.isCrowded {
 			t.Errorf("%s: crowded = %v", step.what, isCrowded)
