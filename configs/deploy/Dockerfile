@@ -1,6 +1,6 @@
 # weir's image: one static binary that runs as user 65532 and keeps all its data in /data.
 #   docker build -f configs/deploy/Dockerfile -t weir .
-FROM golang:1.26 AS build
+FROM golang:1.27 AS build
 WORKDIR /src
 COPY go.mod go.sum ./
 RUN go mod download

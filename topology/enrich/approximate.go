@@ -6,7 +6,7 @@ func PerEuro(currency string) float64 { return perEuro[currency] }
 
 // perEuro holds an exchange rate for every currency that events can have, with two significant digits. Each is within
 // 25% of the rate that the npm package @fawazahmed0/currency-api published for 2026-09-29. That table lacks the units
-// of account BOV, CHE, CHW, CLF, COU, USN, UYI and UYW, so theirs are estimates.
+// of account BOV, CHE, CHW, CLF, COU, USN, UYI, UYW and XAD, so theirs are estimates.
 var perEuro = map[string]float64{
 	"AED": 4.2, "AFN": 79, "ALL": 97, "AMD": 440, "ANG": 2.1, "AOA": 1100, "ARS": 1500, "AUD": 1.8, "AWG": 2.1,
 	"AZN": 2, "BAM": 2, "BBD": 2.3, "BDT": 140, "BGN": 2, "BHD": 0.43, "BIF": 3400, "BMD": 1.2, "BND": 1.5,
@@ -25,6 +25,6 @@ var perEuro = map[string]float64{
 	"SGD": 1.5, "SHP": 0.87, "SLE": 27, "SOS": 660, "SRD": 44, "SSP": 5300, "STN": 25, "SVC": 10, "SYP": 13000,
 	"SZL": 20, "THB": 37, "TJS": 11, "TMT": 4.1, "TND": 3.4, "TOP": 2.8, "TRY": 48, "TTD": 7.9, "TWD": 35,
 	"TZS": 2900, "UAH": 48, "UGX": 4100, "USD": 1.2, "USN": 1.2, "UYI": 7.3, "UYU": 46, "UYW": 0.026, "UZS": 14000,
-	"VED": 970, "VES": 970, "VND": 30000, "VUV": 140, "WST": 3.2, "XAF": 660, "XCD": 3.1, "XCG": 2.1, "XOF": 660,
-	"XPF": 120, "YER": 280, "ZAR": 20, "ZMW": 27, "ZWG": 31,
+	"VED": 970, "VES": 970, "VND": 30000, "VUV": 140, "WST": 3.2, "XAD": 0.28, "XAF": 660, "XCD": 3.1, "XCG": 2.1,
+	"XOF": 660, "XPF": 120, "YER": 280, "ZAR": 20, "ZMW": 27, "ZWG": 31,
 }

@@ -3,13 +3,12 @@ package event
 import (
 	"bytes"
 	"encoding/json"
+	"encoding/json/jsontext"
 	"errors"
 	"io"
 	"math/rand/v2"
 	"slices"
 	"testing"
-
-	"github.com/go-json-experiment/json/jsontext"
 
 	"weir/topology/event/jsonscan"
 )

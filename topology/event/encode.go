@@ -1,10 +1,9 @@
 package event
 
 import (
+	"encoding/json/jsontext"
 	"strconv"
 	"time"
-
-	"github.com/go-json-experiment/json/jsontext"
 )
 
 // AppendJSON appends the event in the canonical shape. Absent fields are left out, as are those of other streams;

@@ -1,7 +1,9 @@
 package event
 
 import (
+	"maps"
 	"math"
+	"slices"
 	"strconv"
 
 	"github.com/bojanz/currency"
@@ -15,13 +17,17 @@ type iso struct {
 
 const letters = 26
 
-// newerCurrencies are those that the library does not know yet.
-var newerCurrencies = map[string]uint8{
-	"XCG": 2, // Curaçao and Sint Maarten, since 2025-03-31
+// retiredCurrencies are those that the library has dropped. Stored orders, old exports and rate files still have them.
+var retiredCurrencies = map[string]currency.Definition{
+	"ANG": {NumericCode: "532", Digits: 2}, // replaced by XCG in 2025
+	"BGN": {NumericCode: "975", Digits: 2}, // replaced by EUR in 2026
 }
 
 // currencies is indexed by letterIndex; an empty code is no currency.
 var currencies = func() *[letters * letters * letters]iso {
+	for _, code := range slices.Sorted(maps.Keys(retiredCurrencies)) {
+		currency.Register(code, retiredCurrencies[code]) // also for the packages that read rates and format amounts
+	}
 	var all [letters * letters * letters]iso
 	for _, code := range currency.GetCurrencyCodes() {
 		digits, ok := currency.GetDigits(code)
@@ -29,10 +35,6 @@ var currencies = func() *[letters * letters * letters]iso {
 		if !ok || !ok2 || digits > significantDigits {
 			panic("currency " + code + " has no exponent")
 		}
-		all[i] = iso{code, digits}
-	}
-	for code, digits := range newerCurrencies {
-		i, _ := letterIndex(code, 3)
 		all[i] = iso{code, digits}
 	}
 	return &all

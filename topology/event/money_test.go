@@ -72,8 +72,29 @@ func TestEveryCurrencyIsKnownWithItsExponent(t *testing.T) {
 			known++
 		}
 	}
-	if known != len(codes)+len(newerCurrencies) {
+	if known != len(codes) {
 		t.Errorf("%d currencies known of %d", known, len(codes))
+	}
+}
+
+// Amounts are stored in minor units, so an update of the library must neither drop a currency nor change its exponent.
+func TestStoredCurrenciesKeepTheirExponents(t *testing.T) {
+	for want, codes := range map[int]string{
+		0: "BIF CLP DJF GNF ISK JPY KMF KRW PYG RWF UGX UYI VND VUV XAF XOF XPF",
+		2: `AED AFN ALL AMD ANG AOA ARS AUD AWG AZN BAM BBD BDT BGN BMD BND BOB BOV BRL BSD BTN BWP BYN BZD CAD CDF CHE
+			CHF CHW CNY COP COU CRC CUP CVE CZK DKK DOP DZD EGP ERN ETB EUR FJD FKP GBP GEL GHS GIP GMD GTQ GYD HKD HNL
+			HTG HUF IDR ILS INR IRR JMD KES KGS KHR KPW KYD KZT LAK LBP LKR LRD LSL MAD MDL MGA MKD MMK MNT MOP MRU MUR
+			MVR MWK MXN MXV MYR MZN NAD NGN NIO NOK NPR NZD PAB PEN PGK PHP PKR PLN QAR RON RSD RUB SAR SBD SCR SDG SEK
+			SGD SHP SLE SOS SRD SSP STN SVC SYP SZL THB TJS TMT TOP TRY TTD TWD TZS UAH USD USN UYU UZS VED VES WST XAD
+			XCD XCG YER ZAR ZMW ZWG`,
+		3: "BHD IQD JOD KWD LYD OMR TND",
+		4: "CLF UYW",
+	} {
+		for code := range strings.FieldsSeq(codes) {
+			if got, ok := Exponent(code); !ok || got != want {
+				t.Errorf("%s: exponent %d, known %v; want %d", code, got, ok, want)
+			}
+		}
 	}
 }
 

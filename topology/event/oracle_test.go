@@ -145,7 +145,7 @@ func (o oracle) money(name, code string) (int64, bool) {
 		return 0, false
 	}
 	digits, ok := currency.GetDigits(code)
-	if !ok && code != "XCG" {
+	if !ok {
 		o.t.Fatalf("%s: taken with the currency %q", name, code)
 	}
 	unit := new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(digits)), nil)

@@ -2,13 +2,12 @@ package event
 
 import (
 	"bytes"
+	"encoding/json/jsontext"
 	"errors"
 	"maps"
 	"slices"
 	"strconv"
 	"strings"
-
-	"github.com/go-json-experiment/json/jsontext"
 
 	"weir/topology/event/envelope"
 	"weir/topology/event/jsonscan"

@@ -2,12 +2,12 @@ package schema
 
 import (
 	"encoding/base64"
+	"encoding/json/jsontext"
 	"fmt"
 	"math"
 	"strconv"
 	"time"
 
-	"github.com/go-json-experiment/json/jsontext"
 	"github.com/twmb/avro"
 )
 

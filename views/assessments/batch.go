@@ -2,11 +2,10 @@ package assessments
 
 import (
 	"cmp"
+	"encoding/json/v2"
 	"errors"
 	"slices"
 	"time"
-
-	"github.com/go-json-experiment/json"
 
 	"weir/topology/assessment"
 )

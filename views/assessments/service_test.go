@@ -102,6 +102,15 @@ func eventually(t testing.TB, what string, holds func() bool) {
 	}
 }
 
+func TestAnAnswerWithInvalidTextIsIndexedAsItWasEncoded(t *testing.T) {
+	t.Parallel()
+	s := newServer(t, newCluster(t), t.TempDir())
+	s.Record(answer("a", "o-\xff", time.Now(), assessment.Approve), nil)
+	if kept := s.unstored.get("a").decoded; kept != nil {
+		t.Errorf("the copy would index the order %q, but the topic has %q", kept.OrderID, must(s.Get("a")).OrderID)
+	}
+}
+
 func TestServersShareAnswersAndResumeAfterARestart(t *testing.T) {
 	t.Parallel()
 	kafka, dir, now := newCluster(t), t.TempDir(), time.Now()

@@ -2,13 +2,12 @@ package assessments
 
 import (
 	"encoding/binary"
+	"encoding/json/v2"
 	"errors"
 	"log/slog"
 	"slices"
 	"sync/atomic"
 	"time"
-
-	"github.com/go-json-experiment/json"
 
 	"weir/topology/assessment"
 	"weir/topology/client"

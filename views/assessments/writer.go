@@ -42,7 +42,7 @@ func (s *Service) Record(r *assessment.Record, shared []byte) {
 	}
 	sent := unstoredRecord{order: r.OrderID, value: value}
 	// Encoding replaces invalid UTF-8, and the copy must index what it will read later.
-	if !bytes.Contains(value, []byte(`\ufffd`)) {
+	if !bytes.Contains(value, []byte("\ufffd")) {
 		sent.decoded = new(*r)
 	}
 	s.unstored.put(r.ID, sent)

@@ -1,11 +1,10 @@
 package checkout
 
 import (
+	"encoding/json/jsontext"
 	"slices"
 	"strings"
 	"unsafe"
-
-	"github.com/go-json-experiment/json/jsontext"
 
 	"weir/topology/event/jsonscan"
 )

@@ -3,11 +3,10 @@ package checkout
 import (
 	"crypto/sha256"
 	"encoding/hex"
+	"encoding/json/jsontext"
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/go-json-experiment/json/jsontext"
 )
 
 // The oracle is how earlier releases hash a body. A retry must match the records that they wrote.

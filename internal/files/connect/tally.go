@@ -2,10 +2,9 @@ package connect
 
 import (
 	"bytes"
+	"encoding/json/jsontext"
 	"errors"
 	"strings"
-
-	"github.com/go-json-experiment/json/jsontext"
 
 	"weir/configs"
 	"weir/topology/event"

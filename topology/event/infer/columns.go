@@ -2,11 +2,10 @@ package infer
 
 import (
 	"bytes"
+	"encoding/json/jsontext"
 	"maps"
 	"slices"
 	"strings"
-
-	"github.com/go-json-experiment/json/jsontext"
 
 	"weir/topology/event/envelope"
 	"weir/topology/internal/payload"

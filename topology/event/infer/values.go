@@ -1,11 +1,10 @@
 package infer
 
 import (
+	"encoding/json/jsontext"
 	"slices"
 	"strings"
 	"unicode"
-
-	"github.com/go-json-experiment/json/jsontext"
 
 	"weir/topology/event"
 	"weir/topology/spelling"

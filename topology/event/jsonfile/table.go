@@ -3,13 +3,12 @@ package jsonfile
 import (
 	"bytes"
 	"encoding/json"
+	"encoding/json/jsontext"
 	"errors"
 	"fmt"
 	"io"
 	"slices"
 	"strings"
-
-	"github.com/go-json-experiment/json/jsontext"
 
 	"weir/topology/event"
 	"weir/topology/sheet"

@@ -2,10 +2,9 @@ package jsonscan
 
 import (
 	"encoding/json"
+	"encoding/json/jsontext"
 	"strings"
 	"testing"
-
-	"github.com/go-json-experiment/json/jsontext"
 )
 
 // whole is the scanner's verdict on a complete record.
