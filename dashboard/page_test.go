@@ -34,7 +34,7 @@ var sharedPlaywright = sync.OnceValues(func() (playwright, error) {
 var missing = sync.OnceValue(func() string {
 	out, err := exec.Command("node", "e2e/installed.mjs").Output()
 	if err != nil {
-		return "install Node 20 or newer: apt-get install nodejs npm"
+		return "install Node 26 from https://nodejs.org"
 	}
 	return string(out)
 })
