@@ -8,7 +8,7 @@ GO          ?= go
 NODE_MODULES = dashboard/e2e/node_modules/.package-lock.json
 STATICCHECK := honnef.co/go/tools/cmd/staticcheck@v0.8.2
 ACTIONLINT  := github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
-GOVULNCHECK := golang.org/x/vuln/cmd/govulncheck@v1.5.0
+GOVULNCHECK := golang.org/x/vuln/cmd/govulncheck@v1.11.0
 
 FUZZTIME    ?= 20s
 KILLS       ?= 60
@@ -265,7 +265,7 @@ life: ## run a small shop for 48 hours of virtual time; SETUP is events, stripe,
 		$(GO) test -count=1 -timeout 90m -v -run '^TestLife$$' ./cmd/weir
 
 .PHONY: kafka
-kafka: ## start Apache Kafka on 127.0.0.1:9092 (KAFKA_PORT; needs Java 17 and Maven)
+kafka: ## start Apache Kafka on 127.0.0.1:9092 (KAFKA_PORT; needs Java 25 and Maven 3.10)
 	.ci/kafka run
 
 .PHONY: scenarios

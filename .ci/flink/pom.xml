@@ -7,6 +7,7 @@
   <version>1</version>
   <packaging>pom</packaging>
   <properties>
+    <!-- The newest Flink that has a Kafka connector. -->
     <flink.version>2.2.1</flink.version>
   </properties>
   <dependencies>
@@ -38,7 +39,7 @@
     <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>
       <artifactId>jackson-core</artifactId>
-      <version>2.21.2</version>
+      <version>2.23.1</version>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>

@@ -12,7 +12,7 @@ permissions:
 jobs:
   test:
     runs-on: ubuntu-latest
-    container: golang:1.26 # .ci/run installs Debian's packages
+    container: python:3.15 # .ci/run installs Debian's packages
     timeout-minutes: 120
     steps:
       - uses: actions/checkout@v5
@@ -20,4 +20,5 @@ jobs:
           fetch-depth: 0
           persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: ./.github/actions/toolchains
       - run: .ci/run

@@ -13,7 +13,7 @@ jobs:
 
   crash:
     runs-on: ubuntu-latest
-    container: golang:1.26 # .ci/run installs Debian's packages
+    container: python:3.15 # .ci/run installs Debian's packages
     timeout-minutes: 300
     steps:
       - uses: actions/checkout@v5
@@ -21,6 +21,7 @@ jobs:
           fetch-depth: 0 # the tests of upgrades build earlier releases
           persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: ./.github/actions/toolchains
       - run: .ci/run crash # make crash
 
   publish:
@@ -38,7 +39,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:
-          go-version: '1.26'
+          go-version: '1.27'
           cache: false
       - name: Build the archives, the Debian package and the checksums
         run: make dist VERSION="${GITHUB_REF_NAME#v}"

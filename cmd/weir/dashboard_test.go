@@ -97,7 +97,7 @@ func runInBrowser(t *testing.T, file string, env ...string) {
 func browserSuiteMissing() string {
 	out, err := exec.Command("node", browserSuite+"/installed.mjs").Output()
 	if err != nil {
-		return "install Node 20 or newer: apt-get install nodejs npm"
+		return "install Node 26 from https://nodejs.org"
 	}
 	return string(out)
 }

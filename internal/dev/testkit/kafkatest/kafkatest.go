@@ -143,11 +143,11 @@ func runnable() (string, error) {
 		return "", err
 	}
 	if _, err := exec.LookPath("java"); err != nil {
-		return "", fmt.Errorf("%w: Java is missing; install it (apt-get install default-jdk-headless maven), "+
+		return "", fmt.Errorf("%w: Java is missing; install Java 25 and Maven 3.10, "+
 			"or use an existing cluster: %s=host:port", errMissing, Env)
 	}
 	if _, err := exec.LookPath("mvn"); err != nil && !haveJars() {
-		return "", fmt.Errorf("%w: Maven is missing (needed to download Kafka); install it (apt-get install maven), "+
+		return "", fmt.Errorf("%w: Maven is missing (needed to download Kafka); install Maven 3.10, "+
 			"or use an existing cluster: %s=host:port", errMissing, Env)
 	}
 	return script, nil

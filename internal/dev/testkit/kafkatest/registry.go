@@ -49,11 +49,11 @@ func startJavaServer(t testing.TB, name, home string, needs []string, env ...str
 	for _, program := range append(needs, "java") {
 		if _, err := exec.LookPath(program); err != nil {
 			SkipLoudly(t, program+" is missing (needed by .ci/"+name+"); "+
-				"install it: apt-get install default-jdk-headless maven postgresql")
+				"install Java 25, Maven 3.10 and PostgreSQL")
 		}
 	}
 	if _, err := exec.LookPath("mvn"); err != nil && !fetched(home, name+"-*") {
-		SkipLoudly(t, "Maven is missing (needed by .ci/"+name+"); install it: apt-get install maven")
+		SkipLoudly(t, "Maven is missing (needed by .ci/"+name+"); install it from https://maven.apache.org")
 	}
 	return startServer(t, name, env...)
 }
