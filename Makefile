@@ -171,8 +171,6 @@ release-race: ## test the binary and every package that starts a goroutine under
 check: $(NODE_MODULES) ## check formatting, imports, known vulnerabilities, the dashboard's TypeScript, the plugin's PHP, the workflows, the Helm chart and Prometheus rules; run vet and staticcheck
 	@unformatted=$$(gofmt -l $$(git ls-files --cached --others --exclude-standard -- '*.go' | while read -r f; do [ -e "$$f" ] && echo "$$f"; done)); \
 	if [ -n "$$unformatted" ]; then echo "not formatted (gofmt -w):"; echo "$$unformatted"; exit 1; fi
-	@if git grep -nF 'synctest.Test(' -- '*.go' ':!internal/dev/testkit/tier'; then \
-	echo "synctest.Test can crash the race detector; use tier.Bubble"; exit 1; fi
 	$(GO) vet ./... ./.ci/testlog
 	$(GO) run $(STATICCHECK) ./...
 	@out=$$($(GO) run $(GOVULNCHECK) ./... 2>&1) && status=0 || status=$$?; echo "$$out"; \

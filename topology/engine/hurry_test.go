@@ -4,12 +4,10 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
-
-	"weir/internal/dev/testkit/tier"
 )
 
 func TestHurryInterruptsRestsOnceAndExpires(t *testing.T) {
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		var h Hurry
 		for range 2 {
 			before, stopBefore := h.interruptible(t.Context())

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/lovoo/goka"
@@ -17,7 +18,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"pgregory.net/rapid"
 
-	"weir/internal/dev/testkit/tier"
 	"weir/topology/client"
 	"weir/topology/logic"
 )
@@ -114,7 +114,7 @@ func TestViewReadsLentRowsWhenNotified(t *testing.T) {
 
 // Await waits for a table that is being restored, but gives up on one that no group in this process has open.
 func TestViewsWaitForTablesThatRecover(t *testing.T) {
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		lent, began := new(Lent), time.Now()
 		lent.Await(t.Context(), "table", 1)
 		if waited := time.Since(began); waited != lendTimeout {

@@ -5,13 +5,12 @@ import (
 	"errors"
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
-
-	"weir/internal/dev/testkit/tier"
 )
 
 func TestRestartBacksOffUntilARunHasLasted(t *testing.T) {
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		ctx, stop := context.WithCancel(t.Context())
 		defer stop()
 		began := time.Now()
@@ -32,7 +31,7 @@ func TestRestartBacksOffUntilARunHasLasted(t *testing.T) {
 }
 
 func TestLoopsTickTogetherAndDropMissedTicks(t *testing.T) {
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		const ms = time.Millisecond
 		for interval, want := range map[time.Duration][]time.Duration{
 			500 * ms:        {500 * ms, 1000 * ms, 3000 * ms, 3500 * ms},

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"weir/internal/dev/testkit/rulebooktest"
@@ -118,7 +119,7 @@ func TestQueriesOfOneClientWaitForEachOther(t *testing.T) {
 func TestOnlyQueriesAndImportsGiveWayToLateCheckouts(t *testing.T) {
 	tier.Sequential(t)
 	s, _ := openEvents(t, "")
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		defer func() { rush.Checkouts = rush.Rush{} }()
 		for request, givesWay := range map[string]bool{
 			"GET /v1/metrics/orders?window=1m": true,

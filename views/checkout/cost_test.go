@@ -5,6 +5,7 @@ import (
 	"math"
 	"runtime"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"weir/configs"
@@ -48,7 +49,7 @@ func TestAnAnswerAllocatesLittleAndAHotCardReadsNoMore(t *testing.T) {
 	const requests, maxObjects, maxBytes = 600, 380, 45_000
 	reads := map[bool]int64{}
 	for _, isHot := range []bool{false, true} {
-		tier.Bubble(t, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
 			w := new(world)
 			s := w.service(t, func(c *Config) { c.Rules, c.Records = rule.NewCurrent(builtIn), unrecorded{} })
 			objects, bytes := uint64(math.MaxUint64), uint64(math.MaxUint64) // a collection empties the pools

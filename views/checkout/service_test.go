@@ -15,7 +15,6 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"weir/internal/dev/testkit/tier"
 	"weir/internal/support/rush"
 	"weir/processors/orders"
 	"weir/topology/assessment"
@@ -234,7 +233,7 @@ func TestFallbackIsNeverWeakerThanWhatWasFound(t *testing.T) {
 		{cause: assessment.FallbackUnavailable, read: func() error { return errors.New("not recovered") }},
 		{cause: assessment.FallbackTimeout, read: func() error { time.Sleep(time.Hour); return nil }},
 	} {
-		tier.Bubble(t, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
 			w := &world{read: c.read, stale: c.stale,
 				listed: map[string]assessment.Action{"card:bad": assessment.Block, "card:good": assessment.Approve}}
 			for card, want := range map[string]assessment.Action{
@@ -254,7 +253,7 @@ func TestFallbackIsNeverWeakerThanWhatWasFound(t *testing.T) {
 func TestAnAnswerThatLacksCPUHoldsReportsBackAndKeepsItsTimeout(t *testing.T) {
 	fallbacks := map[time.Duration]string{40 * time.Millisecond: "", 60 * time.Millisecond: assessment.FallbackTimeout}
 	for stall, want := range fallbacks {
-		tier.Bubble(t, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
 			rush.Checkouts = rush.Rush{}
 			var hasStalled atomic.Bool
 			s := new(world).service(t, func(c *Config) {
@@ -292,7 +291,7 @@ func TestPanicGivesTheFallback(t *testing.T) {
 
 func TestReadingStopsAfterTheTimeout(t *testing.T) {
 	for delay, readsOn := range map[time.Duration]bool{0: true, time.Hour: false} {
-		tier.Bubble(t, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
 			w := &world{read: func() error { time.Sleep(delay); return nil }}
 			ask(t, w.service(t), Request{Body: attempt("o1", "f1", "1.00")})
 			time.Sleep(2 * delay)
@@ -304,7 +303,7 @@ func TestReadingStopsAfterTheTimeout(t *testing.T) {
 }
 
 func TestOverloadDoesNotQueue(t *testing.T) {
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		stuck := make(chan struct{})
 		s := (&world{read: func() error { <-stuck; return nil }}).service(t)
 		r := Request{Body: attempt("o1", "f1", "1.00")}

@@ -8,12 +8,12 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"weir/internal/dev/testkit/ruletest"
-	"weir/internal/dev/testkit/tier"
 	"weir/internal/figures/derived"
 	"weir/internal/figures/derived/derivedtest"
 	"weir/topology/event"
@@ -84,7 +84,7 @@ func TestARemovedProviderIsExportedOnce(t *testing.T) {
 }
 
 func TestSilenceIsReportedWithoutARequest(t *testing.T) {
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		m := startMonitor(t, &twoProviders{takes: time.Second}, nil, "stripe", "woocommerce")
 		want := map[string]float64{"adyen": 0, "shopify": 0, "stripe": 0, "woocommerce": 0}
 		for _, after := range []time.Duration{55 * time.Minute, 10 * time.Minute} {
@@ -107,7 +107,7 @@ func TestSilenceIsReportedWithoutARequest(t *testing.T) {
 }
 
 func TestFindingsAreCachedUntilTheyAgeOrTheRulesChange(t *testing.T) {
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		o, rules := &twoProviders{takes: time.Second}, rule.NewCurrent(new(rule.Set))
 		m := startMonitor(t, o, rules)
 		expect := func(passes int32, rules int) {
@@ -128,7 +128,7 @@ func TestFindingsAreCachedUntilTheyAgeOrTheRulesChange(t *testing.T) {
 }
 
 func TestAHugeTableGivesPartialFindings(t *testing.T) {
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		m := startMonitor(t, &twoProviders{takes: time.Hour}, nil, "woocommerce")
 		if _, err := m.Findings(t.Context()); !errors.Is(err, ErrReading) {
 			t.Fatalf("during the first pass: got %v", err)

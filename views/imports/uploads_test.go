@@ -13,13 +13,11 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
-
-	"weir/internal/dev/testkit/tier"
 )
 
 // withUploads runs a test on a fake clock. Reading asks for the currency, and an import runs until it is cancelled.
 func withUploads(t *testing.T, test func(*testing.T, *Uploads)) {
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		s := NewUploads(t.TempDir(), slog.New(slog.DiscardHandler))
 		s.maxBytes = 100
 		s.understand = func(_ context.Context, files []File, o Options) (*Understanding, error) {

@@ -8,7 +8,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"weir/internal/dev/testkit/tier"
 	"weir/views/panics"
 )
 
@@ -43,7 +42,7 @@ func TestAPoolLimitsJobsInAllAndByClient(t *testing.T) {
 }
 
 func TestAJobEndsAsItsTaskDoes(t *testing.T) {
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		p := newPool(t, 1)
 		for _, c := range []struct {
 			task           Task[int]
@@ -72,7 +71,7 @@ func TestAJobEndsAsItsTaskDoes(t *testing.T) {
 }
 
 func TestAPoolDropsOldJobsButNoRunningOne(t *testing.T) {
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		p := newPool(t, 2)
 		long, _ := p.Start("ann", 1, 0, untilCancelled)
 		for i := range 2 * maxKept {

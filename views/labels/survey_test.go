@@ -7,7 +7,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"weir/internal/dev/testkit/tier"
 	"weir/topology/table"
 )
 
@@ -34,7 +33,7 @@ func waitsFor(s *shop) time.Duration {
 }
 
 func TestOnlyTheFirstRequestsWaitForASlowSurvey(t *testing.T) {
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		s := newShop(t, "o1")
 		s.Orders = &slowOrders{shop: s}
 		if first, second := waitsFor(s), waitsFor(s); first != time.Second || second != 0 {
@@ -46,7 +45,7 @@ func TestOnlyTheFirstRequestsWaitForASlowSurvey(t *testing.T) {
 
 func TestASurveyThatWaitedForAnInstanceIsRepeatedSoon(t *testing.T) {
 	for _, err := range []error{nil, errors.New("no instance answers")} {
-		tier.Bubble(t, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
 			s := newShop(t, "o1")
 			orders := &slowOrders{shop: s, err: err}
 			s.Orders = orders
@@ -78,7 +77,7 @@ func (m *manyOrders) Each(ctx context.Context, fn func(string, *table.Order)) er
 }
 
 func TestALongSurveyRestsAndFinishes(t *testing.T) {
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		s := newShop(t, "o1")
 		orders := &manyOrders{shop: s, took: make(chan time.Duration)}
 		s.Orders = orders

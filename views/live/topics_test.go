@@ -8,6 +8,7 @@ import (
 	"maps"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"weir/internal/dev/testkit/tier"
@@ -148,7 +149,7 @@ func TestOrderSubscriptionsThatCannotBe(t *testing.T) {
 
 // However many follow the status, it is asked for once a second.
 func TestStatusIsAskedForOncePerSecondForAll(t *testing.T) {
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		o := newOffice()
 		topics, feeds := &live.StatusTopics{Source: o}, make([]live.Feed, 3)
 		for i := range feeds {

@@ -15,7 +15,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"weir/internal/dev/testkit/tier"
 	"weir/internal/figures/facts"
 	"weir/internal/figures/facts/factstest"
 	"weir/internal/figures/facts/figures"
@@ -227,7 +226,7 @@ func TestSalesHaveANormalRange(t *testing.T) {
 }
 
 func TestChecksNeverWaitForTheFacts(t *testing.T) {
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		s, stored := newFactsShop(t)
 		stored.Sell(t, noon.Add(-time.Minute), "80.00", "")
 		var hangs atomic.Bool

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"weir/internal/dev/testkit/queuetest"
-	"weir/internal/dev/testkit/tier"
 	"weir/views/query"
 	"weir/views/queue"
 )
@@ -27,7 +26,7 @@ func (t *signallingTables) Progress() query.Progress {
 }
 
 func TestAnIdleQueueWaitsForNews(t *testing.T) {
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		var changes atomic.Int64
 		tables := &signallingTables{Tables: new(queuetest.Tables), news: make(chan struct{}, 1)}
 		s := queue.New(queue.Config{Tables: tables, OnChange: func() { changes.Add(1) },

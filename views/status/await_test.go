@@ -9,7 +9,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"weir/internal/dev/testkit/tier"
 	"weir/topology"
 	"weir/views/flow"
 )
@@ -58,7 +57,7 @@ func (c *chain) await(ctx context.Context) chan error {
 }
 
 func TestAwaitFollowsAnEventThroughEveryStage(t *testing.T) {
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := &chain{ends: [2]int64{1, 0}}
 		first := c.await(t.Context())
 		c.change(func() { c.reads[0], c.ends[1] = 1, 1 })
@@ -87,7 +86,7 @@ func TestAwaitFollowsAnEventThroughEveryStage(t *testing.T) {
 }
 
 func TestAwaitLimitsWaitersAndSharesSamples(t *testing.T) {
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := &chain{ends: [2]int64{1, 0}}
 		ctx, cancel := context.WithCancel(t.Context())
 		first := c.await(ctx)

@@ -10,9 +10,9 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
-	"weir/internal/dev/testkit/tier"
 	"weir/processors/orders"
 	"weir/topology/assessment"
 	"weir/views/cases"
@@ -68,7 +68,7 @@ func citesKnownFraud(r decide.Result) bool {
 
 func TestATypedEmailAddressProvesNothingAboutItsOwner(t *testing.T) {
 	for _, hasAccount := range []bool{false, true} {
-		tier.Bubble(t, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
 			s := newShop(t)
 			owner, tester := s.stranger(), s.stranger()
 			if tester.email = owner.email; hasAccount {
@@ -119,7 +119,7 @@ func (s *shop) attackAfterOrderOf(owner buyer) string {
 
 func TestAConfirmationApprovesTheOwnersOrdersAroundTheAttack(t *testing.T) {
 	for _, hasAccount := range []bool{false, true} {
-		tier.Bubble(t, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
 			s := newShop(t)
 			owner, disguised := s.stranger(), s.stranger()
 			if disguised.email = owner.email; hasAccount {
@@ -152,7 +152,7 @@ func TestErasingAGuestDoesntMakeHerOrdersFraud(t *testing.T) {
 		return all
 	}
 	for _, ordersAgain := range []bool{false, true} {
-		tier.Bubble(t, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
 			s := newShop(t)
 			owner := s.stranger()
 			own := []string{s.attackAfterOrderOf(owner)}
@@ -188,7 +188,7 @@ func (s *shop) confirmAllBut(id string) {
 }
 
 func TestAnUndoRestoresAnEarlierSpare(t *testing.T) {
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		s := newShop(t)
 		order := s.testCards(s.stranger(), 6)[5]
 		expect := func(when string, want bool) {
@@ -207,7 +207,7 @@ func TestAnUndoRestoresAnEarlierSpare(t *testing.T) {
 }
 
 func TestOneSparedOrderDoesntSpareAFraudstersDevice(t *testing.T) {
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		s := newShop(t)
 		tester, next := s.stranger(), s.stranger()
 		s.confirmAllBut(s.testCards(tester, 6)[5])
@@ -222,7 +222,7 @@ func TestOneSparedOrderDoesntSpareAFraudstersDevice(t *testing.T) {
 }
 
 func TestASpareEndsWithItsConfirmation(t *testing.T) {
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		s := newShop(t)
 		owner, tester := s.stranger(), s.stranger()
 		tester.email = owner.email
@@ -245,7 +245,7 @@ func TestASpareEndsWithItsConfirmation(t *testing.T) {
 }
 
 func TestNotFraudEndsChallengesThatRestOnTheSameEvents(t *testing.T) {
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		s := newShop(t)
 		shopper := s.stranger()
 		expect := func(when string, want assessment.Action) {
@@ -443,7 +443,7 @@ func TestConfirmingTrueCasesHurtsNoHonestCustomer(t *testing.T) {
 	var n tally
 	for seed := range must(strconv.ParseUint(cmp.Or(os.Getenv("WEIR_TRIAGE_SHOPS"), "18"), 10, 64)) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-			tier.Bubble(t, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
 				w := newTown(t, seed)
 				confirmed := slices.DeleteFunc(w.cases(), func(c *cases.Case) bool {
 					return !slices.ContainsFunc(c.Orders, func(o cases.Order) bool { return w.isFraud[o.ID] })

@@ -10,8 +10,6 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
-
-	"weir/internal/dev/testkit/tier"
 )
 
 // desk is a receiver in memory with its courier. Time stands still unless everybody waits (synctest).
@@ -91,7 +89,7 @@ func (d *desk) positionOf() position {
 }
 
 func TestAnEventIsTriedAgainWithGrowingPauses(t *testing.T) {
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		d := open(t, Receiver{}, func(_ context.Context, _ *envelope, n int) Answer {
 			if n < 4 {
 				return down
@@ -113,7 +111,7 @@ func TestAnEventIsTriedAgainWithGrowingPauses(t *testing.T) {
 }
 
 func TestARefusedEventIsADeadLetterAtOnce(t *testing.T) {
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		d := open(t, Receiver{}, func(_ context.Context, e *envelope, _ int) Answer {
 			if e.id == idOf(0) {
 				return invalid
@@ -134,7 +132,7 @@ func TestARefusedEventIsADeadLetterAtOnce(t *testing.T) {
 }
 
 func TestAReceiverMayBeAwayForDays(t *testing.T) {
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		back := time.Now().Add(70 * time.Hour)
 		d := open(t, Receiver{MaxAttempts: 12}, func(context.Context, *envelope, int) Answer {
 			if time.Now().Before(back) {
@@ -158,7 +156,7 @@ func TestAReceiverMayBeAwayForDays(t *testing.T) {
 // 5,000 alerts in an outage of a week: those in memory stay few, and each is in the dead letters soon after it is
 // three days old, while the topic still has it.
 func TestAlertsAreGivenUpByAge(t *testing.T) {
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		d := open(t, Receiver{}, func(context.Context, *envelope, int) Answer {
 			return Answer{Err: errors.New("connection refused")}
 		})
@@ -192,7 +190,7 @@ func TestAlertsAreGivenUpByAge(t *testing.T) {
 // One alert that the receiver always fails, among others that it takes: it holds up neither those nor, for long, its
 // entity's next.
 func TestAnAlertThatAlwaysFailsHoldsUpNoOther(t *testing.T) {
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		d := open(t, Receiver{}, func(_ context.Context, e *envelope, _ int) Answer {
 			if e.id == idOf(0) {
 				time.Sleep(time.Millisecond) // the others are taken first
@@ -227,7 +225,7 @@ func TestAnAlertThatAlwaysFailsHoldsUpNoOther(t *testing.T) {
 }
 
 func TestMaxAttemptsCountsWhatFailsWhileOthersAreTaken(t *testing.T) {
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		d := open(t, Receiver{MaxAttempts: 3}, func(_ context.Context, e *envelope, _ int) Answer {
 			if e.id == idOf(0) {
 				return Answer{Status: 500}
@@ -248,7 +246,7 @@ func TestMaxAttemptsCountsWhatFailsWhileOthersAreTaken(t *testing.T) {
 }
 
 func TestWhatIsNoAlertIsADeadLetter(t *testing.T) {
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		d := open(t, Receiver{}, func(context.Context, *envelope, int) Answer { return accepted })
 		defer d.stop()
 		d.tell(t, record{key: "card:a", value: []byte("{"), offset: 0}, record{key: "card:a", value: []byte{}, offset: 1},
@@ -265,7 +263,7 @@ func TestWhatIsNoAlertIsADeadLetter(t *testing.T) {
 }
 
 func TestASlowReceiverHoldsNoOtherBack(t *testing.T) {
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		slow := open(t, Receiver{}, func(context.Context, *envelope, int) Answer {
 			time.Sleep(9 * time.Second)
 			return accepted
@@ -296,7 +294,7 @@ func TestASlowReceiverHoldsNoOtherBack(t *testing.T) {
 }
 
 func TestAStopBreaksOffWhatLastsAndCommitsNothingOfIt(t *testing.T) {
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		d := open(t, Receiver{MaxAttempts: 1}, func(ctx context.Context, e *envelope, _ int) Answer {
 			if e.id == idOf(0) {
 				return accepted
@@ -314,7 +312,7 @@ func TestAStopBreaksOffWhatLastsAndCommitsNothingOfIt(t *testing.T) {
 }
 
 func TestPartitionsAreGivenAwayWhenNothingIsUnderWay(t *testing.T) {
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		d := open(t, Receiver{}, func(context.Context, *envelope, int) Answer {
 			time.Sleep(time.Second)
 			return accepted

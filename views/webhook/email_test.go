@@ -14,12 +14,12 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/emersion/go-sasl"
 	"github.com/emersion/go-smtp"
 
-	"weir/internal/dev/testkit/tier"
 	"weir/internal/figures/digest"
 	"weir/topology/alert"
 	"weir/topology/client"
@@ -329,7 +329,7 @@ daily digest; times in Europe/Berlin
 }
 
 func TestSubscriptionsOfOneReceiverTakeTurns(t *testing.T) {
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		turns, began := &turnstile{gap: slackGap}, time.Now()
 		var subscriptions sync.WaitGroup
 		for range 3 {

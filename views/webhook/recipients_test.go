@@ -13,8 +13,6 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
-
-	"weir/internal/dev/testkit/tier"
 )
 
 const okMailbox, fullMailbox = "ops@shop.example", "full@shop.example"
@@ -49,7 +47,7 @@ func (o *postOffice) want(t *testing.T, after time.Duration, ok, full int64) {
 }
 
 func TestADeferredRecipientGetsEmailLaterAndNobodyTwice(t *testing.T) {
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		office := new(postOffice)
 		office.isFull.Store(true)
 		d := open(t, Receiver{Format: Email, Events: []string{"opened"}}, office.answer)
@@ -82,7 +80,7 @@ func TestADeferredRecipientGetsEmailLaterAndNobodyTwice(t *testing.T) {
 }
 
 func TestDeferredEmailsLeaveRoomForNewOnes(t *testing.T) {
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		office := new(postOffice)
 		office.isFull.Store(true)
 		d := open(t, Receiver{Events: []string{"opened"}}, office.answer)

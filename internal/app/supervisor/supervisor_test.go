@@ -6,14 +6,14 @@ import (
 	"fmt"
 	"log/slog"
 	"testing"
+	"testing/synctest"
 	"time"
 
-	"weir/internal/dev/testkit/tier"
 	"weir/views/route"
 )
 
 func TestFailingTasksRestartWithBackoff(t *testing.T) {
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		s := Supervisor{Logger: slog.New(slog.DiscardHandler)}
 		s.AddAll([]route.Task{
 			{Name: "buggy", Run: func(context.Context) error { panic("a bug") }},
@@ -38,7 +38,7 @@ func TestFailingTasksRestartWithBackoff(t *testing.T) {
 }
 
 func TestFoundationsStopLastAndInReverseOrder(t *testing.T) {
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		began := time.Now()
 		task := func(stopsAt, takes time.Duration, err error) Task {
 			return func(ctx context.Context) error {

@@ -5,9 +5,9 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
-	"weir/internal/dev/testkit/tier"
 	"weir/internal/figures/derived"
 )
 
@@ -17,7 +17,7 @@ func TestTasksShareTheBudget(t *testing.T) {
 		backlog bool
 		percent int64
 	}{{1, false, 50}, {4, false, 50}, {1, true, 10}} {
-		tier.Bubble(t, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), 100*time.Second)
 			defer cancel()
 			budget := &derived.Budget{Backlog: func() bool { return c.backlog }}

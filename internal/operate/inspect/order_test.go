@@ -5,6 +5,7 @@ import (
 	"errors"
 	"log/slog"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -14,7 +15,6 @@ import (
 
 	"weir/configs"
 	"weir/internal/app/env"
-	"weir/internal/dev/testkit/tier"
 	"weir/topology"
 	"weir/topology/client"
 	"weir/topology/table"
@@ -22,7 +22,7 @@ import (
 
 // The broker runs on an in-memory network and a fake clock, so its delays take no real time.
 func TestInspectWaitsForASlowBroker(t *testing.T) {
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		var network kfake.VirtualNetwork
 		cluster, err := kfake.NewCluster(kfake.Ports(9092), kfake.ListenFn(network.Listen),
 			kfake.SeedTopics(1, topology.TableOrders))

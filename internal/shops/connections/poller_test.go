@@ -14,7 +14,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"weir/internal/dev/testkit/tier"
 	"weir/internal/shops/ingest"
 	"weir/internal/shops/settings"
 	"weir/topology/table"
@@ -44,7 +43,7 @@ type world struct {
 }
 
 func play(t *testing.T, story func(w *world)) {
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(at("29 12:00")))
 		w := &world{T: t, theirs: map[string]Line{}, ours: map[string]Line{}, requests: map[string]int{},
 			states: newStates()}

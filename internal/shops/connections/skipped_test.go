@@ -6,9 +6,9 @@ import (
 	"log/slog"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
-	"weir/internal/dev/testkit/tier"
 	"weir/internal/shops/ingest"
 	"weir/internal/shops/settings"
 )
@@ -29,7 +29,7 @@ func (m *mendable) Fetch(_ context.Context, l Line) ([][]byte, error) {
 }
 
 func TestASkippedOrderIsNamedUntilItIsRead(t *testing.T) {
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		shop, sent := &mendable{}, 0
 		p := &poller{of: testShop, reader: shop, log: slog.New(slog.DiscardHandler),
 			send: func(_ context.Context, bodies [][]byte, _ time.Time) error { sent += len(bodies); return nil }}

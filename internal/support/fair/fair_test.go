@@ -8,8 +8,6 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
-
-	"weir/internal/dev/testkit/tier"
 )
 
 func TestOneClientGetsHalfOfTheMemoryAndLeavesRoomForTheNext(t *testing.T) {
@@ -61,7 +59,7 @@ func TestARequestReturnsWhatItHasReserved(t *testing.T) {
 }
 
 func TestNobodyWaitsForOneOtherClientAndTurnsGoRound(t *testing.T) {
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		s, started, releases := NewSlots(2), make(chan string, 10), make(chan func(), 10)
 		ctx, cancel := context.WithCancel(t.Context())
 		for _, client := range strings.Fields("ann ann ann ann ann bob bob cyd") {

@@ -2,13 +2,12 @@ package rush
 
 import (
 	"testing"
+	"testing/synctest"
 	"time"
-
-	"weir/internal/dev/testkit/tier"
 )
 
 func TestWorkWaitsOnlyDuringARushAndNeverForLong(t *testing.T) {
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		var r Rush
 		expect := func(when string, want time.Duration) {
 			t.Helper()

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
-	"weir/internal/dev/testkit/tier"
 	"weir/topology/assessment"
 	"weir/topology/event"
 	"weir/topology/lists"
@@ -53,7 +53,7 @@ func TestCodesAgreeWithTheLists(t *testing.T) {
 }
 
 func TestOnlyOrdersThatListsCanAffectStayInMemory(t *testing.T) {
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		s := newRecordedShop(t)
 		expectAfter := func(wait time.Duration, want string) {
 			t.Helper()
@@ -79,7 +79,7 @@ func TestOnlyOrdersThatListsCanAffectStayInMemory(t *testing.T) {
 }
 
 func TestAnEntryFindsAnswersThatWereMissingAtFirst(t *testing.T) {
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		s := newRecordedShop(t)
 		s.send("order.created o total=9.00 EUR")
 		s.answer("o", approve, "bin:40000012")

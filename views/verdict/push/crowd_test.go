@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
-	"weir/internal/dev/testkit/tier"
 	risk "weir/topology/outcome"
 	"weir/topology/table"
 )
@@ -28,7 +28,7 @@ func (s *recordedShop) expectStatus(id string, want risk.Status) {
 }
 
 func TestOneMoreOrderOfARingNeedsAsManyVerdictsAtAnySize(t *testing.T) {
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		s, from, reads := newRecordedShop(t), 0, []int(nil)
 		s.judge.HoldEarlier = time.Hour
 		for _, size := range []int{largeAlert + 10, 3 * largeAlert} {
@@ -50,7 +50,7 @@ func TestOneMoreOrderOfARingNeedsAsManyVerdictsAtAnySize(t *testing.T) {
 }
 
 func TestOtherOrdersDoNotWaitBehindARing(t *testing.T) {
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		s := newRecordedShop(t)
 		s.record()
 		s.sendRing(0, 2*largeAlert)
@@ -67,7 +67,7 @@ func TestOtherOrdersDoNotWaitBehindARing(t *testing.T) {
 }
 
 func TestACrowdIsForgottenAfterItsAttack(t *testing.T) {
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		s := newRecordedShop(t)
 		s.sendRing(0, largeAlert+1)
 		s.record()
@@ -83,7 +83,7 @@ func TestACrowdIsForgottenAfterItsAttack(t *testing.T) {
 }
 
 func TestALateHitOnALargeAlertReachesItsOrder(t *testing.T) {
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		s := newRecordedShop(t)
 		s.sendRing(0, largeAlert+1)
 		s.record()

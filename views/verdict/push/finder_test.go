@@ -4,9 +4,9 @@ import (
 	"context"
 	"fmt"
 	"testing"
+	"testing/synctest"
 	"time"
 
-	"weir/internal/dev/testkit/tier"
 	"weir/topology/event"
 	"weir/topology/lists"
 	risk "weir/topology/outcome"
@@ -23,7 +23,7 @@ func (s *recordedShop) list(name, entity string, until time.Time) {
 }
 
 func TestAListEntryReadsOnlyItsOwnOrders(t *testing.T) {
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		s := newRecordedShop(t)
 		for i := range 20 {
 			s.send(fmt.Sprintf("order.created o%d total=9.00 EUR customer=c%d", i, i/2))
@@ -66,7 +66,7 @@ func TestAnEntryAndItsRemovalReadOnlyItsOwnOrdersWithoutTheIndex(t *testing.T) {
 		"index fails":          {order: "customer=ann", entity: "customer:ann", failure: context.DeadlineExceeded},
 	} {
 		t.Run(name, func(t *testing.T) {
-			tier.Bubble(t, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
 				s := newRecordedShop(t)
 				s.record()
 				for i := range 10 {
@@ -102,7 +102,7 @@ func TestAnEntryAndItsRemovalReadOnlyItsOwnOrdersWithoutTheIndex(t *testing.T) {
 }
 
 func TestAnOrderIsJudgedAgainWhenItsAllowEntryExpires(t *testing.T) {
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		s := newRecordedShop(t)
 		s.list("allow", "customer:ann", time.Now().Add(expireEvery))
 		s.send("order.created o total=9.00 EUR customer=ann channel=large")
@@ -116,7 +116,7 @@ func TestAnOrderIsJudgedAgainWhenItsAllowEntryExpires(t *testing.T) {
 }
 
 func TestNewHoldsGetEveryVerdictEvenInABacklog(t *testing.T) {
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		s := newRecordedShop(t)
 		s.send("order.created o total=9.00 EUR channel=large")
 		s.record()

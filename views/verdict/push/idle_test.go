@@ -2,13 +2,12 @@ package push
 
 import (
 	"testing"
+	"testing/synctest"
 	"time"
-
-	"weir/internal/dev/testkit/tier"
 )
 
 func TestAnIdleRecordingSkipsRoundsButNoNews(t *testing.T) {
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		s := newRecordedShop(t)
 		s.r.wake = make(chan struct{}, 1)
 		s.record()

@@ -3,13 +3,12 @@ package push
 import (
 	"errors"
 	"testing"
+	"testing/synctest"
 	"time"
-
-	"weir/internal/dev/testkit/tier"
 )
 
 func TestProbeStopsJudgingOrdersThatAreUpToDate(t *testing.T) {
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		var caughtUpAt time.Time
 		var failure error
 		isLate, looks := true, 0

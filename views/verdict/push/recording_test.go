@@ -6,12 +6,12 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"weir/internal/dev/testkit/ruletest"
-	"weir/internal/dev/testkit/tier"
 	"weir/internal/fraud/unjudged"
 	"weir/topology/assessment"
 	"weir/topology/event"
@@ -88,7 +88,7 @@ func (s *recordedShop) act(r *rand.Rand, order int) (affectsAll bool) {
 func TestRecordingMissesNoChangeOfStatus(t *testing.T) {
 	statuses := map[risk.Status]int{}
 	for seed := range uint64(16) {
-		tier.Bubble(t, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
 			s, r := newRecordedShop(t), rand.New(rand.NewPCG(seed, 0))
 			if seed%4 == 0 { // the random orders then join a crowd, by their IP address, card or voucher
 				s.judge.HoldEarlier = time.Hour
@@ -131,7 +131,7 @@ func TestRecordingMissesNoChangeOfStatus(t *testing.T) {
 }
 
 func TestAnOrderIsJudgedOnceForEntriesThatCameTogether(t *testing.T) {
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		s := newRecordedShop(t)
 		s.send("order.created o total=9.00 EUR")
 		s.record()
@@ -153,7 +153,7 @@ func TestAnOrderIsJudgedOnceForEntriesThatCameTogether(t *testing.T) {
 }
 
 func TestOnlyOrdersThatMatterAreRead(t *testing.T) {
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		s := newRecordedShop(t)
 		s.judge.Lists.Put(lists.Entry{List: "block", Entity: "card:stolen"})
 		s.record()
@@ -178,7 +178,7 @@ func TestOnlyOrdersThatMatterAreRead(t *testing.T) {
 }
 
 func TestWaitingForAScanCountsAsDelay(t *testing.T) {
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		s := newRecordedShop(t)
 		s.send("order.created o total=9.00 EUR")
 		s.send("payment.attempted o amount=9.00 EUR payment=p card=k card.bin=40000012")

@@ -3,9 +3,9 @@ package push
 import (
 	"fmt"
 	"testing"
+	"testing/synctest"
 	"time"
 
-	"weir/internal/dev/testkit/tier"
 	"weir/topology/lists"
 	risk "weir/topology/outcome"
 	"weir/topology/table"
@@ -13,7 +13,7 @@ import (
 )
 
 func TestScreeningAnOrdinaryOrderAllocatesNothing(t *testing.T) {
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		s := newRecordedShop(t)
 		for _, entity := range []string{"card:stolen", "ip:203.0.113.0/24", "bin:499999", "email_domain:bad.test"} {
 			s.judge.Lists.Put(lists.Entry{List: "block", Entity: entity})
@@ -37,7 +37,7 @@ func TestScreeningAnOrdinaryOrderAllocatesNothing(t *testing.T) {
 
 // The oracle is the screen that looks up each entity.
 func TestCodesMissNoEntityThatIsNamed(t *testing.T) {
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		s := newRecordedShop(t)
 		s.send("order.created o total=9.00 EUR customer=ann email=e device=d ip=2001:db8:0:1::9 coupon=v")
 		s.send("payment.attempted o amount=9.00 EUR payment=p card=k ip=198.51.100.7 device=d2")
@@ -79,7 +79,7 @@ func (r countedRows) Case(entity string) (*table.Case, error) {
 }
 
 func TestAnAlertNeedsNoVerdictOnEarlierOrdersThatHaveShipped(t *testing.T) {
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		s := newRecordedShop(t)
 		s.judge.HoldEarlier = time.Hour
 		for _, id := range []string{"shipped", "open"} {

@@ -9,11 +9,11 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"weir/internal/dev/testkit/business"
 	"weir/internal/dev/testkit/providertest"
-	"weir/internal/dev/testkit/tier"
 	"weir/topology/sim/webhooks"
 	"weir/topology/statefile"
 )
@@ -69,7 +69,7 @@ func PlayBusiness(t *testing.T, seed uint64, released string, command Command) {
 			s.isCorrecting = true // the upgrade corrects past days
 		}
 	}
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(steps[0].At.Add(-10 * time.Second)))
 		s.install(t, command, data)
 		s.weir.environ = append(s.weir.environ, "WEIR_SERVE_PUBLIC_URL="+publicURL)

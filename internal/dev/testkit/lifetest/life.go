@@ -8,11 +8,11 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"weir/internal/app/supervisor"
 	"weir/internal/dev/testkit/livetest"
-	"weir/internal/dev/testkit/tier"
 	"weir/topology/broker"
 	"weir/topology/statefile"
 )
@@ -79,7 +79,7 @@ func Play(t *testing.T, file, setup string, command Command) {
 	}
 	defer statefile.InterceptSyncs(func(*os.File) error { return nil })() // they take real time
 	warehouse, owner, pager := newWarehouse(t), newOwner(t), newPager(t)
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		l := &life{T: t, setup: setup, weir: newWeir(t, command, setup), blocked: map[string]bool{},
 			artifacts: os.Getenv(isolatedEnv), warehouse: warehouse, owner: owner, pager: pager, lake: t.TempDir()}
 		defer time.Sleep(time.Hour) // synctest then fails if a goroutine is left

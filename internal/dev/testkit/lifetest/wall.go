@@ -12,10 +12,10 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"weir/internal/dev/testkit/livetest"
-	"weir/internal/dev/testkit/tier"
 	"weir/topology/statefile"
 )
 
@@ -162,7 +162,7 @@ func PlayAtRandom(t *testing.T, seed uint64, rounds int, command Command) {
 		return
 	}
 	defer statefile.InterceptSyncs(func(*os.File) error { return nil })() // they take real time
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		l := &life{T: t, setup: OwnEvents, weir: newWeir(t, command, OwnEvents), moreQuestions: pastQuestions}
 		defer time.Sleep(time.Hour) // synctest then fails if a goroutine is left
 		defer l.weir.stop()

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"weir/internal/dev/testkit/providertest"
@@ -33,7 +34,7 @@ type stripeAccount struct {
 
 func readStripeAccount(t *testing.T, s *webhookShop, at time.Time) (a stripeAccount) {
 	a.at = at
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(at))
 		api := providertest.NewStripe(time.UTC)
 		for _, w := range s.webhooks {

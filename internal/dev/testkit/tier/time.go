@@ -3,6 +3,7 @@ package tier
 import (
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -30,7 +31,7 @@ var networks sync.Map
 // trigger them. The clock stops while a goroutine waits for a mutex or a socket, so use Net, Dial and Serve.
 func Virtual(t *testing.T, test func(*testing.T)) {
 	t.Helper()
-	Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		networks.Store(t, &virtualSockets{t: t})
 		t.Cleanup(func() {
 			time.Sleep(Patience) // lets pending timers end their goroutines; synctest fails if one is left

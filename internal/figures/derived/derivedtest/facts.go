@@ -7,9 +7,9 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
-	"weir/internal/dev/testkit/tier"
 	"weir/internal/figures/derived"
 	"weir/internal/figures/facts"
 	"weir/internal/figures/facts/store"
@@ -40,7 +40,7 @@ type record struct {
 
 // Bubble runs a test in virtual time, and then lets the goroutines of its stores end.
 func Bubble(t *testing.T, test func(*testing.T)) {
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		t.Cleanup(func() { time.Sleep(2 * time.Second) }) // LevelDB drains a pool for a second after it is closed
 		test(t)
 	})

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"weir/internal/dev/testkit/exact"
-	"weir/internal/dev/testkit/tier"
 	"weir/internal/figures/facts"
 	"weir/internal/figures/facts/factstest"
 	"weir/internal/figures/facts/store"
@@ -224,7 +223,7 @@ func TestTheCacheStaysWithinItsMemoryAndForgets(t *testing.T) {
 	snaps := []*store.Snapshot{h.snapshot()}
 	h.sell(51, "ann")
 	snaps = append(snaps, h.snapshot())
-	tier.Bubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := &Cache{Memory: 4 * planBytes}
 		e := Engine{Cache: c}
 		follow := func(text string) {
