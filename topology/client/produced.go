@@ -31,6 +31,21 @@ func (p *Produced) Add(topic string) {
 	}
 }
 
+// Reset forgets the topics that the client doesn't keep yet. Call it between transactions: if an aborted one had a
+// topic's only records, the client never loads that topic, and every later Wait would time out.
+func (p *Produced) Reset() {
+	if p.fresh.Load() == 0 {
+		return
+	}
+	p.topics.Range(func(topic, kept any) bool {
+		if !kept.(bool) {
+			p.topics.Delete(topic)
+			p.fresh.Add(-1)
+		}
+		return true
+	})
+}
+
 // Wait returns once cl keeps the partitions of all topics that were noted. Call it after the records are acknowledged and before the
 // transaction ends.
 func (p *Produced) Wait(ctx context.Context, cl *kgo.Client) error {

@@ -32,6 +32,14 @@ func TestACommitWaitsUntilTheClientKnowsWhatItProducedTo(t *testing.T) {
 	if err := p.Wait(short, cl); !errors.Is(err, context.DeadlineExceeded) {
 		t.Fatalf("the client has not heard of the topic, yet the wait is over: %v", err)
 	}
+	p.Reset()
+	if err := p.Wait(short, cl); err != nil {
+		t.Fatalf("the next transaction waits for the aborted one's topic: %v", err)
+	}
+	p.Add("orders")
+	if err := p.Wait(short, cl); err == nil {
+		t.Fatal("the topic was noted again, yet the wait is over")
+	}
 	if err := cl.ProduceSync(t.Context(), &kgo.Record{Topic: "orders"}).FirstErr(); err != nil {
 		t.Fatal(err)
 	}

@@ -219,6 +219,7 @@ func flushed(ctx context.Context, flush func(context.Context) error) error {
 func (t *txnSession) client() *kgo.Client { return t.s.Client() }
 func (t *txnSession) begin() error {
 	t.reset()
+	t.produced.Reset()
 	defer t.within(2 * transactionTimeout)() // it may ask for a new producer id, without a deadline of its own
 	return t.s.Begin()
 }
