@@ -23,6 +23,7 @@ func Consume(ctx context.Context, kafka client.Config, topic string, from map[in
 		offsets[partition] = kgo.NewOffset().At(at)
 	}
 	cl, err := kafka.Client(append([]kgo.Opt{kgo.FetchIsolationLevel(kgo.ReadCommitted()),
+		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), // by default, an offset past the end would skip everything
 		kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{topic: offsets})}, opts...)...)
 	if err != nil {
 		return err
