@@ -51,11 +51,11 @@ func WrongField(where, detail string, value any) error {
 
 const (
 	maxErrors     = 20    // of one answer
+	humaErrors    = 100   // after which huma collects no more
 	maxErrorValue = 1_000 // bytes, about, of what an error shows of the request
 )
 
-// tidyErrors is huma's transformer of problems. Huma finds the mistakes of a body in random order, and shows with each unknown field the
-// whole object that it stands in: a short request could be answered with gigabytes.
+// tidyErrors is huma's transformer of problems. It sorts and limits the mistakes, which huma finds in random order.
 // The mistakes in a request with a secret show no values.
 func (s *Server) tidyErrors(ctx huma.Context, _ string, v any) (any, error) {
 	problem, ok := v.(*huma.ErrorModel)
@@ -67,7 +67,11 @@ func (s *Server) tidyErrors(ctx huma.Context, _ string, v any) (any, error) {
 		return cmp.Or(strings.Compare(a.Location, b.Location), strings.Compare(a.Message, b.Message))
 	})
 	if more := len(errs) - maxErrors; more > 0 {
-		errs = append(errs[:maxErrors], &huma.ErrorDetail{Message: fmt.Sprintf("and %d more", more)})
+		rest := fmt.Sprintf("and %d more", more)
+		if len(errs) == humaErrors {
+			rest = fmt.Sprintf("and at least %d more", more)
+		}
+		errs = append(errs[:maxErrors], &huma.ErrorDetail{Message: rest})
 	}
 	hasSecret := s.routes[ctx.Method()+" "+ctx.Operation().Path].hasSecret
 	for i, e := range errs {

@@ -39,7 +39,7 @@ func itemPath(of rulebook.Subject) string { return listPath(of) + "/{" + bookNam
 
 // Limits on a request body that contains definitions.
 const (
-	MaxBody    = yamlfile.MaxBytes + 1 // huma rejects a body of exactly this size
+	MaxBody    = yamlfile.MaxBytes
 	BodyWithin = 10 * time.Second
 )
 
