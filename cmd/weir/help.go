@@ -119,8 +119,8 @@ func printUsage(c *cobra.Command) error {
 	}
 	section("Examples", c.Example)
 	section("Available Commands", commandList(c))
-	section("Flags", c.LocalFlags().FlagUsages())
-	section("Global Flags", c.InheritedFlags().FlagUsages())
+	section("Flags", flagUsages(c.LocalFlags()))
+	section("Global Flags", flagUsages(c.InheritedFlags()))
 	section("Ignored Flags (accepted, but they have no effect on this command)", ignoredFlagUsages(c))
 	if c.HasAvailableSubCommands() {
 		fmt.Fprintf(&b, "\nUse \"%s [command] --help\" for more information about a command.\n", c.CommandPath())
@@ -156,7 +156,21 @@ func ignoredFlagUsages(c *cobra.Command) string {
 			ignored.AddFlag(&visible)
 		}
 	})
-	return ignored.FlagUsages()
+	return flagUsages(ignored)
+}
+
+// flagUsages formats flags without the "[=true|false]" that pflag adds to switches such as --help. It does that to any
+// value with the method IsBoolFlag, so the copies hide that method.
+func flagUsages(flags *pflag.FlagSet) string {
+	plain := pflag.NewFlagSet("", pflag.ContinueOnError)
+	flags.VisitAll(func(f *pflag.Flag) {
+		copied := *f
+		if f.Value.Type() == "bool" {
+			copied.Value = struct{ pflag.Value }{f.Value}
+		}
+		plain.AddFlag(&copied)
+	})
+	return plain.FlagUsages()
 }
 
 // checkFormat returns an error if a command that uses output.format cannot print the configured format.
