@@ -3,6 +3,7 @@ package live_test
 import (
 	"bufio"
 	"bytes"
+	"context"
 	"encoding/json"
 	"io"
 	"maps"
@@ -24,14 +25,20 @@ import (
 // stream is a client of server-sent events. Its frames go to a client of the protocol, and are held to the document.
 type stream struct {
 	*client
-	id   string // of the last event
-	body io.Closer
-	end  chan struct{}
+	id string // of the last event
+	// hangUp cancels the request. Closing its body would wait for the reader on a mutex, which stops virtual time.
+	hangUp context.CancelFunc
+	end    chan struct{}
 }
 
 func (w *world) get(t *testing.T, params url.Values, header http.Header) *http.Response {
 	t.Helper()
-	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, w.url+live.StreamPath+"?"+params.Encode(), nil)
+	return w.getUntil(t.Context(), t, params, header)
+}
+
+func (w *world) getUntil(ctx context.Context, t *testing.T, params url.Values, header http.Header) *http.Response {
+	t.Helper()
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, w.url+live.StreamPath+"?"+params.Encode(), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -47,12 +54,14 @@ func (w *world) get(t *testing.T, params url.Values, header http.Header) *http.R
 
 func (w *world) stream(t *testing.T, params url.Values, header http.Header, held map[string]*state) *stream {
 	t.Helper()
-	resp := w.get(t, params, header)
+	ctx, hangUp := context.WithCancel(t.Context())
+	t.Cleanup(hangUp)
+	resp := w.getUntil(ctx, t, params, header)
 	if kind := resp.Header.Get("Content-Type"); resp.StatusCode != http.StatusOK || kind != "text/event-stream" {
 		t.Fatalf("%s, %s", resp.Status, kind)
 	}
 	c := &client{t: t, subs: held, frames: map[string]int{}, last: map[string]json.RawMessage{}}
-	s := &stream{client: c, body: resp.Body, end: make(chan struct{})}
+	s := &stream{client: c, hangUp: hangUp, end: make(chan struct{})}
 	s.moved = newCond(c)
 	by := schemas(t, "stream")
 	go func() {
@@ -105,7 +114,7 @@ func TestStreamHasTheFramesOfASocket(t *testing.T) {
 		want := w.answer(t, "orders", byRegion)
 		s.until("the change", func() bool { return maps.Equal(s.subs["a b"].rows, want) && s.subs["c"].seq == 2 })
 		s.until("a tick", func() bool { return s.frames["tick"] > 0 })
-		s.body.Close()
+		s.hangUp()
 		<-s.end
 
 		w.Add(asia, 1, 0)

@@ -295,6 +295,6 @@ func (t *table) checkDollars(amount *column) (string, []Option) {
 		return "", nil
 	}
 	return fmt.Sprintf("$ is read as USD, but %s has %s. What currency are the amounts in?", c.name,
-			c.tally(c.commonLabels())), []Option{{currencyFlag, otherDollars[country], "the currency of " + quote(first),
-			amount.samples(), nil}}
+		c.tally(c.commonLabels())), []Option{{currencyFlag, otherDollars[country], "the currency of " + quote(first),
+		amount.samples(), nil}}
 }
