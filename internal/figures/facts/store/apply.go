@@ -75,6 +75,7 @@ func (e *edit) storePlaced() {
 		if i, ok := locate(e.segments, p); ok && e.segments[i].isOverlay() {
 			g := e.segments[i]
 			if data := g.overlay[p.Serial-g.From]; data != nil {
+				//lint:ignore SA1019 stored facts are in S2, so changing it would need a migration
 				e.batch[p.key(overlayPrefix)] = s2.Encode(nil, data) // LevelDB's journal isn't compressed
 			}
 		}
