@@ -51,12 +51,9 @@ func TestKafkasOwnToolsWork(t *testing.T) {
 		{"consumer.group.ConsumerGroupCommand", "--list", "", `^((classic|live|newer)\n){3}$`},
 		{"consumer.group.ConsumerGroupCommand", "--describe --all-groups", "",
 			`(?s)classic +orders +0 +3 +3 +0 .*live +payments +0 .*billing.*newer +orders +0 +3 +3 +0 `},
-		{"kafka.admin.ConfigCommand", "--describe --topic orders", "", `retention.ms=86400000 `},
+		{"ConfigCommand", "--describe --topic orders", "", `retention.ms=86400000 `},
 	} {
-		class := tool.class
-		if !strings.HasPrefix(class, "kafka.") {
-			class = "org.apache.kafka.tools." + class
-		}
+		class := "org.apache.kafka.tools." + tool.class
 		cmd := java(t, class, append([]string{"--bootstrap-server", b.Addr()}, strings.Fields(tool.args)...)...)
 		var stderr bytes.Buffer
 		cmd.Stdin, cmd.Stderr = strings.NewReader(tool.input), &stderr

@@ -8,7 +8,7 @@ const schema = g.buildClientSchema(introspection.data ?? introspection, { assume
 const problems = new Set()
 for (const { query, variables, data } of JSON.parse(fs.readFileSync(0))) {
   const document = g.parse(query)
-  const values = g.getVariableValues(schema, document.definitions[0].variableDefinitions, variables ?? {})
+  const values = g.getVariableValues(schema, document.definitions[0].variableDefinitions ?? [], variables ?? {})
   const errors = g.validate(schema, document, [...g.specifiedRules, g.NoDeprecatedCustomRule])
   const replayed = data && g.executeSync({
     schema, document, variableValues: variables, rootValue: data,
