@@ -140,7 +140,7 @@ func (f *Follower) Run(ctx context.Context) error {
 }
 
 // Follow is like Run, but returns the first error that the client doesn't retry. It starts by loading the topic, if the
-// last load was incomplete or the topic has been replaced since.
+// last load was incomplete, or if the topic has since been replaced or has lost records.
 func (f *Follower) Follow(ctx context.Context, opts ...kgo.Opt) error {
 	if f.next == nil {
 		if err := f.Load(ctx); err != nil {
@@ -166,7 +166,7 @@ func (f *Follower) Follow(ctx context.Context, opts ...kgo.Opt) error {
 	if errors.Is(err, errGrown) {
 		return f.Follow(ctx, opts...)
 	}
-	if client.TopicGone(err) || errors.Is(err, kerr.OffsetOutOfRange) {
+	if client.TopicGone(err) || errors.Is(err, kerr.OffsetOutOfRange) || errors.Is(err, client.ErrHistoryLost) {
 		f.next = nil
 	}
 	return err

@@ -166,7 +166,8 @@ func unanswered(waiting map[string]map[int32]bool) string {
 	return strings.Join(groups, ", ")
 }
 
-// listen returns a client that consumes the tables from their current end.
+// listen returns a client that consumes the tables from their current end. If Kafka loses records meanwhile, the client
+// goes on near the new end, which is enough: answers follow the request, and without them the erasure times out.
 func (e *eraser) listen(ctx context.Context, partitions map[string]int32) (*kgo.Client, error) {
 	var names []string
 	for table := range partitions {
