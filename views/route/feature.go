@@ -98,6 +98,9 @@ func (r Router) Needs(isThere bool, detail string) Router {
 // data. It returns the operation, so that a handler which reads the request's body itself can describe that body.
 func Add[I, O any](r Router, minRole access.Role, op Op, handle func(context.Context, *I) (*O, error)) *huma.Operation {
 	o := r.declare(minRole, op, reflect.TypeFor[O]())
+	if _, hasBody := reflect.TypeFor[I]().FieldByName("Body"); hasBody && !o.SkipValidateBody {
+		o.Middlewares = append(o.Middlewares, r.keepBody)
+	}
 	huma.Register(r.api, o, func(ctx context.Context, in *I) (*O, error) {
 		if r.unavailable != "" {
 			return nil, huma.Error503ServiceUnavailable(r.unavailable)

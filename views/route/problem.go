@@ -51,7 +51,6 @@ func WrongField(where, detail string, value any) error {
 
 const (
 	maxErrors     = 20    // of one answer
-	humaErrors    = 100   // after which huma collects no more
 	maxErrorValue = 1_000 // bytes, about, of what an error shows of the request
 )
 
@@ -63,16 +62,22 @@ func (s *Server) tidyErrors(ctx huma.Context, _ string, v any) (any, error) {
 		return v, nil
 	}
 	errs := slices.DeleteFunc(slices.Clone(problem.Errors), func(e *huma.ErrorDetail) bool { return e == nil })
+	rest := "and %d more"
+	if len(errs) >= humaErrors {
+		if first := firstErrors(ctx); first != nil {
+			isOfBody := func(e *huma.ErrorDetail) bool { return strings.HasPrefix(e.Location, "body") }
+			errs = append(slices.DeleteFunc(errs, isOfBody), first...)
+			rest = "and at least %d more"
+		}
+	}
 	slices.SortStableFunc(errs, func(a, b *huma.ErrorDetail) int {
 		return cmp.Or(strings.Compare(a.Location, b.Location), strings.Compare(a.Message, b.Message))
 	})
 	if more := len(errs) - maxErrors; more > 0 {
-		rest := fmt.Sprintf("and %d more", more)
-		if len(errs) == humaErrors {
-			rest = fmt.Sprintf("and at least %d more", more)
-		}
-		errs = append(errs[:maxErrors], &huma.ErrorDetail{Message: rest})
+		errs = append(errs[:maxErrors], &huma.ErrorDetail{Message: fmt.Sprintf(rest, more)})
 	}
+
+	// huma omits large values from its own errors, but not from those of handlers.
 	hasSecret := s.routes[ctx.Method()+" "+ctx.Operation().Path].hasSecret
 	for i, e := range errs {
 		if left := maxErrorValue; hasSecret || !fits(e.Value, &left) {
