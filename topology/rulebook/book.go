@@ -174,10 +174,11 @@ func Succeed(before, next Document, author string, at time.Time) Document {
 	return next
 }
 
-// LimitError is that a book would go beyond the limits.
-type LimitError struct{ error }
+// LimitError reports that a revision would exceed a limit.
+type LimitError struct{ cause error }
 
-func (e *LimitError) Unwrap() error { return e.error }
+func (e *LimitError) Error() string { return e.cause.Error() }
+func (e *LimitError) Unwrap() error { return e.cause }
 
 // check reports everything by which a book goes beyond the limits.
 func (b *Book) check() error {
