@@ -5,7 +5,7 @@ runs:
   steps:
     - uses: actions/setup-go@v6
       with:
-        go-version: '1.27'
+        go-version: '1.27' # its latest patch; go-version-file would install exactly the one in go.mod
         cache: false
     - uses: actions/setup-node@v5
       with:
