@@ -89,3 +89,13 @@ func TestUpStopsWhenItsFolderIsDeleted(t *testing.T) {
 	}
 	startUp(t, "", "--data", dir).stop()
 }
+
+func TestUpDoesNotSayItIsUpBeforeItRefusesASetting(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	got := weir(t, invocation{env: []string{"WEIR_PROVIDERS_SHOPIFY_SECRET_FILE=absent.secret"},
+		args: []string{"up", "--generate", "0", "--listen", "127.0.0.1:0", "--kafka-listen", "127.0.0.1:0"}})
+	if got.code != 1 || got.out != "" || !strings.Contains(got.err, "absent.secret") {
+		t.Errorf("got %+v", got)
+	}
+}

@@ -176,9 +176,10 @@ func (n *Node) RunServe(ctx context.Context, started func(dashboard string)) err
 	if err != nil {
 		return errors.Join(n.parts.abandon(ctx, err), ln.Close())
 	}
-	n.parts.start("view server", func(ctx context.Context) error { return n.runServer(ctx, ln) })
-	n.Logger.Info("serving", "dashboard", n.addressOf(ln), "brokers", n.Kafka.Brokers)
-	started(n.addressOf(ln))
+	if n.startServer(ctx, ln) {
+		n.Logger.Info("serving", "dashboard", n.addressOf(ln), "brokers", n.Kafka.Brokers)
+		started(n.addressOf(ln))
+	}
 	return n.parts.wait(ctx)
 }
 

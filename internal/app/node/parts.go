@@ -188,8 +188,23 @@ func (n *Node) runProcessors(ctx context.Context) error {
 	return pipeline.Run(ctx, &n.Config, runtimes)
 }
 
+// startServer starts the view server on ln, and reports whether it has accepted its settings. If it hasn't, weir is
+// about to stop with the reason, and mustn't say that it is up.
+func (n *Node) startServer(ctx context.Context, ln net.Listener) (isUp bool) {
+	constructed := make(chan bool, 1)
+	n.parts.start("view server", func(ctx context.Context) error {
+		defer close(constructed)
+		return n.runServer(ctx, ln, func() { constructed <- true })
+	})
+	select {
+	case isUp = <-constructed:
+	case <-ctx.Done():
+	}
+	return isUp
+}
+
 // runServer runs the view server on ln until ctx ends. It closes ln.
-func (n *Node) runServer(ctx context.Context, ln net.Listener) error {
+func (n *Node) runServer(ctx context.Context, ln net.Listener, constructed func()) error {
 	deps := n.deps()
 	deps.Reporter = n.reporter
 	if err := core.ReadTeamBooks(ctx, &n.Config, &deps); err != nil {
@@ -200,6 +215,7 @@ func (n *Node) runServer(ctx context.Context, ln net.Listener) error {
 		return cmp.Or(err, ln.Close())
 	}
 	n.server.Store(s)
+	constructed()
 	return s.Run(ctx, func(serving context.Context) error {
 		return httpserver.ServeViews(serving, ctx, n.Env, ln, s.Handler, n.certificate)
 	})

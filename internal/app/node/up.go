@@ -81,7 +81,9 @@ func (n *Node) runUpOnce(ctx context.Context, started func(dashboard, kafka stri
 		return errors.Join(n.parts.abandon(ctx, err), ln.Close())
 	}
 	n.parts.start("backups", func(ctx context.Context) error { return n.offerBackups(ctx, folder, kafka) })
-	n.parts.start("view server", func(ctx context.Context) error { return n.runServer(ctx, ln) })
+	if !n.startServer(ctx, ln) {
+		return n.waitInUp(ctx)
+	}
 	n.parts.start("instances", n.admitPeers(n.addressOf(ln)))
 	if n.Up.Generate > 0 {
 		n.parts.start("generator", n.generateUp)
