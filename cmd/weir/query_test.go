@@ -81,6 +81,7 @@ func (r *running) printsAnswers(token string) {
 		{args: "orders --by contry", err: "country", code: 1},
 		{args: "orders --by customer", err: "customer is personal data", code: 1},
 		{args: "orders --token-file=", err: "requires sign-in", code: 1},
+		{args: "orders --token-file " + writeFile(r.t, "wrong", "weir_wrong"), err: "rejected the token", code: 1},
 		{args: "revenue --value count", err: "only to a table", code: 2},
 	} {
 		got := ask(c.args)
