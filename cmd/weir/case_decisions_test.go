@@ -3,6 +3,7 @@ package main
 import (
 	"encoding/json"
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"net/http"
 	"net/http/httptest"
@@ -238,21 +239,27 @@ func TestCaseDecisionsSurviveKills(t *testing.T) {
 		victim, key := startServe(t, config), fmt.Sprint("round-", round)
 		awaitOpen(victim)
 		awaitOpen(survivor)
-		before, ended := written(), make(chan struct{})
+		before, began, ended := written(), time.Now(), make(chan string, 1)
 		go func() {
-			defer close(ended)
 			req, _ := http.NewRequestWithContext(t.Context(), http.MethodPost, victim.api+"/v1/cases/decisions",
 				strings.NewReader(decision+"}"))
 			req.Header = http.Header{"Content-Type": {"application/json"}, "Idempotency-Key": {key}}
-			if resp, err := http.DefaultClient.Do(req); err == nil {
-				resp.Body.Close()
+			resp, err := http.DefaultClient.Do(req)
+			if err != nil {
+				ended <- err.Error()
+				return
 			}
+			defer resp.Body.Close()
+			body, _ := io.ReadAll(resp.Body) // the kill may cut it off
+			ended <- fmt.Sprintf("%s %s", resp.Status, body)
 		}()
-		for deadline := time.Now().Add(time.Minute); written() == before; { // no pause: the transaction is short
-			if time.Now().After(deadline) {
-				t.Fatalf("the decision wasn't written\n%s", victim.log.String())
+		for written() == before { // no pause: the transaction is short
+			if time.Since(began) > time.Minute {
+				victim.kill()
+				t.Fatalf("the decision wasn't written; its request ended with: %s\n%s", <-ended, victim.log.String())
 			}
 		}
+		t.Logf("round %d: writing began after %v", round, time.Since(began).Round(time.Millisecond))
 		time.Sleep(rand.N(time.Duration(round)*50*time.Millisecond + 1)) // before or after the commit
 		victim.kill()
 		if <-ended; round%2 == 1 {
