@@ -32,13 +32,10 @@ var _ TokenBook = (*Book)(nil)
 func Open(kafka client.Config, spec client.TopicSpec, log *slog.Logger) *Book {
 	b := new(Book)
 	b.topic = compacted.NewReplica(kafka, spec, "API tokens", log, b.apply)
-	b.People.topic, b.topic.OnReset = b.topic, b.reset
+	b.People.topic = b.topic
+	// Only the tokens are discarded before a reload. Without its revocation, a session would be valid again meanwhile.
+	b.topic.OnReset = b.Clear
 	return b
-}
-
-func (b *Book) reset() {
-	b.Clear()
-	b.People.Clear()
 }
 
 func (b *Book) apply(key string, value []byte) error {

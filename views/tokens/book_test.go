@@ -1,0 +1,31 @@
+package tokens
+
+import (
+	"errors"
+	"log/slog"
+	"testing"
+	"time"
+
+	"weir/topology/access"
+	"weir/topology/broker"
+	"weir/topology/client"
+)
+
+func TestAReloadKeepsRevocationsThatKafkaHasLost(t *testing.T) {
+	running, err := broker.Start(broker.Config{Listen: "127.0.0.1:0"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer running.Close()
+	spec := client.TopicSpec{Name: "tokens", Partitions: 1, Cleanup: client.Compact}
+	b := Open(client.Config{Brokers: []string{running.Addr()}}, spec, slog.New(slog.DiscardHandler))
+	signedIn := time.Now()
+	b.People.PutEnding(access.Ending{Of: "session", At: signedIn, Until: signedIn.Add(time.Hour)})
+
+	if err := errors.Join(b.topic.Create(t.Context()), b.Load(t.Context())); err != nil {
+		t.Fatal(err)
+	}
+	if err := b.People.Check("ann", "session", signedIn); !errors.Is(err, access.ErrSignedOut) {
+		t.Errorf("the session is checked with %v, want it to stay signed out", err)
+	}
+}
