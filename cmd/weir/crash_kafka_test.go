@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"net"
 	"os"
 	"os/exec"
@@ -18,6 +17,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"weir/internal/dev/bench"
 	"weir/internal/dev/testkit/kafkatest"
 )
 
@@ -68,20 +68,14 @@ func startKafkaCluster(t *testing.T) *kafkaCluster {
 	return c
 }
 
-// freePort is one that nothing listens on now, below those that the system gives to outgoing connections.
+// freePort returns a port for a process that starts later.
 func freePort(t *testing.T) int {
 	t.Helper()
-	for range 100 {
-		port := 20_000 + rand.IntN(12_000)
-		if l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port)); err == nil {
-			if err := l.Close(); err != nil {
-				t.Fatal(err)
-			}
-			return port
-		}
+	port, err := bench.FreePort()
+	if err != nil {
+		t.Fatal(err)
 	}
-	t.Fatal("no free port")
-	return 0
+	return port
 }
 
 // start runs a node; the function that it returns waits until it listens.

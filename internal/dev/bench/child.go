@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"math/rand/v2"
 	"net"
 	"net/http"
 	"os"
@@ -325,14 +326,23 @@ func (c *child) scrape(ctx context.Context, line func(string)) error {
 	return err
 }
 
-// freeAddress finds a loopback address that is free now.
-func freeAddress() (string, error) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		return "", err
+// FreePort finds a loopback port that is free now. It is below those that the system gives to outgoing connections, so
+// none of them takes it before a child process listens on it.
+func FreePort() (port int, err error) {
+	for range 100 {
+		port = 20_000 + rand.IntN(12_000)
+		var l net.Listener
+		if l, err = net.Listen("tcp", fmt.Sprint("127.0.0.1:", port)); err == nil {
+			return port, l.Close()
+		}
 	}
-	defer l.Close()
-	return l.Addr().String(), nil
+	return 0, fmt.Errorf("no free port: %w", err)
+}
+
+// freeAddress returns the loopback address with a FreePort.
+func freeAddress() (string, error) {
+	port, err := FreePort()
+	return fmt.Sprint("127.0.0.1:", port), err
 }
 
 // get copies the response to a GET request to w.
