@@ -16,7 +16,7 @@
 //	answer.go       adds ETags and freshness; freshness.go says why an answer is stale
 //	follow.go       asks a route for live push, once for all users with the same view
 //	table.go        writes lists as CSV or NDJSON; cells.go formats their values
-//	problem.go      reports errors as RFC 9457 problems
+//	problem.go      reports errors as RFC 9457 problems; validate.go picks the same ones for the same body
 //	describe.go     completes the OpenAPI document
 //
 // docs/contributing.md has the steps for adding a route.
