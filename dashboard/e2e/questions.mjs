@@ -45,8 +45,10 @@ const count = list => list.length.toLocaleString('en-GB')
 
 const panel = id => `[aria-labelledby=p-${id}]`
 /** Returns the expression for the first rows of a table: each one's name and one of its columns. */
+// A row's name leaves out the country beside it, which a later request adds.
 const rowsOf = (id, n, column) => `[...document.querySelectorAll('${panel(id)} tbody tr')].slice(0, ${n})
-  .map(row => row.cells[0].textContent + ': ' + row.cells[${column}]?.textContent).join('; ')`
+  .map(row => row.cells[0].textContent.replace(row.querySelector('.reports-whose')?.textContent ?? '', '')
+    + ': ' + row.cells[${column}]?.textContent).join('; ')`
 
 export function questions(at) {
   describe('an operations lead asks', () => {
@@ -163,6 +165,7 @@ export function questions(at) {
     question('Who are our best customers?', async () => {
       const kept = orders.filter(o => customerOf(o) && isPaid(o) && !isRefunded(o))
       await report('Customers')
+      await shows(page, 'a country', `document.querySelector('${panel('best')} .reports-whose')?.textContent`, /^[A-Z]/)
       await tableIs('best', ranked(kept, customerOf, totalOf).slice(0, 5), euros)
       await tileIs('Lifetime value', euros(totalOf(kept) / customers.length))
     })
