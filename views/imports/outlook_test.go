@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"weir/processors/orders"
 	"weir/topology/event"
@@ -303,6 +304,20 @@ func TestAnExportThatNamesOnlyTheTipKeepsTheGoods(t *testing.T) {
 	w.mustLoad(t, Answers{}, "b.ndjson", onlyTip)
 	if items := w.rows["9"].Items; len(items) != 1 || items[0].Kind != event.LineTip {
 		t.Errorf("after the tip was marked as one, the order has %v", items)
+	}
+}
+
+func TestAnImportTakesItsTimeFromWeirsClock(t *testing.T) {
+	for name, text := range map[string]string{"a.csv": dollars, "log.ndjson": loggedEvents} {
+		w := newCurrentWeir()
+		began := time.Now().Add(time.Minute) // this computer's clock is behind
+		w.status.Time = began
+		w.mustLoad(t, Answers{}, name, text)
+		for id, row := range w.rows {
+			if at := time.UnixMilli(row.ImportedAtMs); at.Before(began) || at.After(w.status.Time) {
+				t.Errorf("%s: order %s was imported at %v, want between %v and %v", name, id, at, began, w.status.Time)
+			}
+		}
 	}
 }
 

@@ -52,6 +52,10 @@ func consult(ctx context.Context, to target) (_ *past, err error) {
 	return p, err
 }
 
+// now returns the time of an import. It comes from weir's clock, because the later of two imports counts, and they may
+// run on computers whose clocks differ.
+func (p *past) now() time.Time { return cmp.Or(p.status.Time, time.Now()) }
+
 // stands reports whether nobody has taken the import back.
 func (r *Record) stands() bool { return r.State == StateImporting || r.State == StateImported }
 

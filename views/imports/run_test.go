@@ -1,6 +1,7 @@
 package imports
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -33,9 +34,10 @@ func newSteppedWeir() *steppedWeir {
 	return &steppedWeir{rows: map[string]*table.Order{}, loses: func(*event.Event) bool { return false }}
 }
 
+// Status advances the clock, so that no two imports have the same millisecond. In a real weir, each takes longer.
 func (w *steppedWeir) Status(context.Context) (*Status, error) {
+	w.status.Time = cmp.Or(w.status.Time, time.Now()).Add(time.Millisecond)
 	s := w.status
-	s.Time = time.Now()
 	s.CaughtUpAt = new(s.Time.Add(time.Second))
 	return &s, nil
 }

@@ -186,7 +186,7 @@ func Propose(ctx context.Context, paths []string, answers Answers) (*Proposal, e
 	if p.Mapping, err = s.yaml(); err != nil || len(p.Used) == 0 {
 		return p, err
 	}
-	err = p.read(ctx, s, o)
+	err = p.read(ctx, s, o, time.Now())
 	if err == nil && p.Preview.Events == 0 {
 		err = fmt.Errorf("%s: %w", p.Used[0], p.Obstacle())
 	}

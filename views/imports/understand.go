@@ -166,7 +166,7 @@ func attempt(ctx context.Context, files []File, o Options, past *past) (_ *Under
 	if u.Mapping, err = s.yaml(); err != nil || len(u.Questions) > 0 {
 		return u, err
 	}
-	if err = u.read(ctx, s, o); err == nil {
+	if err = u.read(ctx, s, o, past.now()); err == nil {
 		err = u.tally(ctx)
 	}
 	if err != nil {
@@ -264,9 +264,8 @@ func knownIDs(ctx context.Context, to target, ids iter.Seq2[string, error]) (map
 	return known, err
 }
 
-// read turns all rows into events, and keeps them for Run.
-func (u *Understanding) read(ctx context.Context, s *survey, o Options) (err error) {
-	now := time.Now()
+// read turns all rows into events that are imported at the given time, and keeps them for Run.
+func (u *Understanding) read(ctx context.Context, s *survey, o Options, now time.Time) (err error) {
 	u.Preview = newReport()
 	if inputs := s.inputs(); len(inputs) > 0 {
 		for i, in := range inputs {
