@@ -196,6 +196,10 @@ func (r *Remote) Exchange(ctx context.Context, method, path string, header http.
 
 // problem returns the error for an unexpected response.
 func (r *Remote) problem(status int, data []byte) error {
+	if status == http.StatusUnauthorized && r.Token != "" {
+		return fmt.Errorf("%s rejected the token, which is mistyped, expired or revoked; "+
+			"check it with `weir tokens list`, or create a new one", r.URL)
+	}
 	if status == http.StatusUnauthorized {
 		return fmt.Errorf("%s requires a valid token; create one with `weir tokens create import --role %s`, "+
 			"and pass its file with --token-file", r.URL, cmp.Or(r.role, "admin"))

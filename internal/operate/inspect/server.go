@@ -98,10 +98,7 @@ func request(ctx context.Context, e *env.Env, method, path string, header http.H
 		err = fmt.Errorf("cannot reach the view server: %w; start it (`weir up` or `weir serve`), %s", failed, advice)
 	case status == 0:
 		err = fmt.Errorf("reading the view server's response: %w", errors.Unwrap(err))
-	case status == http.StatusUnauthorized && server.Token != "":
-		err = fmt.Errorf("%s rejected the token, which is mistyped, expired or revoked; "+
-			"check it with `weir tokens list`, or create a new one", server.URL)
-	case status == http.StatusUnauthorized:
+	case status == http.StatusUnauthorized && server.Token == "":
 		err = fmt.Errorf("%s requires sign-in; create a token with `weir tokens create`, "+
 			"and pass its file with --token-file", server.URL)
 	}
