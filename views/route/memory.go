@@ -11,8 +11,9 @@ import (
 const (
 	// requestBytes is what any request is taken to hold: its goroutines, buffers and header, and a small response.
 	requestBytes = 32 << 10
-	// A body is held several times while it is decoded. Larger ones than maxDecodedBytes are streamed, or refused.
-	bodyCopies, maxDecodedBytes = 4, 2 << 20
+	// A body is held several times while it is decoded, two of them for firstErrors. Larger ones than maxDecodedBytes
+	// are streamed, or refused.
+	bodyCopies, maxDecodedBytes = 6, 2 << 20
 )
 
 // budgeted charges the memory of a user's request to the user's share, and answers with 429 if that has no room. Events

@@ -64,7 +64,7 @@ func (s *Server) tidyErrors(ctx huma.Context, _ string, v any) (any, error) {
 	errs := slices.DeleteFunc(slices.Clone(problem.Errors), func(e *huma.ErrorDetail) bool { return e == nil })
 	rest := "and %d more"
 	if len(errs) >= humaErrors {
-		if first := firstErrors(ctx); first != nil {
+		if first := firstErrors(ctx); len(first) > 0 {
 			isOfBody := func(e *huma.ErrorDetail) bool { return strings.HasPrefix(e.Location, "body") }
 			errs = append(slices.DeleteFunc(errs, isOfBody), first...)
 			rest = "and at least %d more"

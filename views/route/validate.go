@@ -43,13 +43,17 @@ func (r Router) keepBody(ctx huma.Context, next func(huma.Context)) {
 func firstErrors(ctx huma.Context) []*huma.ErrorDetail {
 	request, _ := humago.Unwrap(ctx)
 	body, isKept := request.Body.(*keptBody)
+	if !isKept {
+		return nil
+	}
 	var value any
-	if !isKept || limitedJSON.Unmarshal(body.read.Bytes(), &value) != nil {
+	content := ctx.Operation().RequestBody.Content[contentJSON]
+	if content == nil || content.Schema == nil || limitedJSON.Unmarshal(body.read.Bytes(), &value) != nil {
 		return nil
 	}
 
 	v := orderedValidator{schemas: body.schemas, path: huma.NewPathBuffer([]byte("body"), len("body"))}
-	if v.visit(ctx.Operation().RequestBody.Content[contentJSON].Schema, value) {
+	if v.visit(content.Schema, value) {
 		return nil
 	}
 	errs := make([]*huma.ErrorDetail, len(v.found.Errors))
@@ -103,19 +107,23 @@ func (v *orderedValidator) visit(schema *huma.Schema, value any) (isComplete boo
 	return false
 }
 
-// visitField collects the errors of one field of an object. Like huma, it ignores the case of the name, and takes null
-// for a missing value.
+// visitField collects the errors of one field of an object. Like huma, it ignores the case of the name, and accepts
+// null for an optional property.
 func (v *orderedValidator) visitField(object *huma.Schema, name string, value any) {
 	schema, _ := object.AdditionalProperties.(*huma.Schema)
 	for known, property := range object.Properties {
-		if strings.EqualFold(known, name) {
-			schema = property
+		if !strings.EqualFold(known, name) {
+			continue
 		}
+		if value == nil && (object.Nullable || !slices.Contains(object.Required, known)) {
+			return
+		}
+		schema = property
 	}
 	switch {
 	case schema == nil && object.AdditionalProperties == false:
 		v.found.Add(v.path, value, validation.MsgUnexpectedProperty)
-	case schema != nil && value != nil:
+	case schema != nil:
 		v.visit(schema, value)
 	}
 }
