@@ -175,10 +175,11 @@ func Succeed(before, next Document, author string, at time.Time) Document {
 }
 
 // LimitError reports that a revision would exceed a limit.
-type LimitError struct{ cause error }
+type LimitError struct{ error }
 
-func (e *LimitError) Error() string { return e.cause.Error() }
-func (e *LimitError) Unwrap() error { return e.cause }
+func (e *LimitError) Unwrap() error { return e.error }
+
+var _ error = LimitError{} // released code may use the value as an error, and not only the pointer
 
 // check reports everything by which a book goes beyond the limits.
 func (b *Book) check() error {

@@ -41,7 +41,8 @@ func Refused(of rulebook.Subject, err error) error {
 		return &RefusedError{fmt.Errorf("nothing was changed; found %s in the %s:\n%w",
 			spelling.Count(len(problems), "error"), of, problems)}
 	case errors.As(err, &limit):
-		return &RefusedError{fmt.Errorf("nothing was changed; the %s exceed a limit:\n%w", of, limit)}
+		// vet expects the value, because that is an error too. But errors.As looks for the pointer everywhere.
+		return &RefusedError{fmt.Errorf("nothing was changed; the %s exceed a limit:\n%w", of, error(limit))}
 	}
 	return err
 }
