@@ -31,7 +31,8 @@ type Follower struct {
 	// MayGrow is for a topic of the shop. Follow then also reads partitions that are added later.
 	MayGrow bool
 
-	next map[int32]int64 // offsets at which Run resumes, by partition; nil until a load is complete
+	next   map[int32]int64 // offsets at which Run resumes, by partition; nil until a load is complete
+	onLoad func()          // if set, is called when a load is complete
 }
 
 // Load reads the topic's current contents.
@@ -76,7 +77,9 @@ func (f *Follower) load(ctx context.Context, cl *kgo.Client) error {
 		}
 		moved = !maps.Equal(before, starts[f.Topic])
 	}
-	f.next = next
+	if f.next = next; f.onLoad != nil {
+		f.onLoad()
+	}
 	return nil
 }
 

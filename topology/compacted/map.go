@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"log/slog"
 	"maps"
+	"slices"
 	"sync"
 
 	"weir/topology/client"
@@ -26,7 +27,7 @@ type Map[V any] struct {
 func NewMap[V any](kafka client.Config, spec client.TopicSpec, of string, log *slog.Logger) *Map[V] {
 	m := &Map[V]{values: map[string]V{}}
 	m.Replica = NewReplica(kafka, spec, of, log, m.apply)
-	m.OnReset = func() { m.edit(func() { clear(m.values) }) }
+	m.Keys = func() []string { return slices.Collect(maps.Keys(m.All())) }
 	m.Decode = func(_ string, value []byte) (v V, err error) {
 		err = json.Unmarshal(value, &v)
 		return v, err

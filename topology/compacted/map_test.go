@@ -169,6 +169,19 @@ func TestAReplacedTopicReplacesTheContents(t *testing.T) {
 	})
 }
 
+func TestAReloadShowsNeitherGapsNorOldValues(t *testing.T) {
+	withCluster(t, func(t *testing.T, c *testCluster) {
+		m, ctx := c.open(), t.Context()
+		must(t, m.WriteJSON(ctx, "kept", 1), m.WriteJSON(ctx, "revoked", 1), m.WriteJSON(ctx, "kept", 2),
+			m.Write(ctx, "revoked", nil), m.Load(ctx))
+
+		want := map[string]int{"kept": 2}
+		m.OnChange = func(string) { wantContents(t, m, want) }
+		must(t, m.Load(ctx))
+		wantContents(t, m, want)
+	})
+}
+
 func TestAMapOutlivesAnOutage(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *testCluster) {
 		m := c.run(c.open())

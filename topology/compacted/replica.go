@@ -1,10 +1,12 @@
 package compacted
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
 	"log/slog"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -33,7 +35,12 @@ type Replica struct {
 	Optional
 	// OnReset, if set, discards the copy before the topic is read from the start.
 	OnReset func()
+	// Keys, if set, lists the keys to delete if the topic turns out to have lost them. A loaded copy then stays as it
+	// is while the topic is read again, and only gets the last record of each key.
+	Keys func() []string
 
+	apply    func(key string, value []byte) error
+	reload   *reload       // nil unless the topic is being read again
 	updating chan struct{} // holds a token during an update
 
 	mu       sync.Mutex
@@ -48,25 +55,62 @@ type Replica struct {
 func NewReplica(kafka client.Config, spec client.TopicSpec, of string, log *slog.Logger,
 	apply func(key string, value []byte) error,
 ) *Replica {
-	r := &Replica{updating: make(chan struct{}, 1)}
-	take := func(record *kgo.Record) {
-		if key := string(record.Key); key != barrierKey {
-			if err := apply(key, record.Value); err != nil {
-				log.Warn("invalid record skipped", "topic", record.Topic, "offset", record.Offset, "error", err)
-			}
-		}
-		if record.Partition == 0 {
-			r.change(func() { r.applied = record.Offset + 1 })
-		}
-	}
-	reset := func() {
-		if r.change(func() { r.applied = 0 }); r.OnReset != nil {
-			r.OnReset()
-		}
-	}
-	r.Optional = Optional{Spec: spec,
-		Follower: Follower{Kafka: kafka, Topic: spec.Name, Of: of, Logger: log, Take: take, Reset: reset}}
+	r := &Replica{apply: apply, updating: make(chan struct{}, 1)}
+	r.Optional = Optional{Spec: spec, Follower: Follower{Kafka: kafka, Topic: spec.Name, Of: of, Logger: log,
+		Take: r.take, Reset: r.beginLoad, onLoad: r.endLoad}}
 	return r
+}
+
+// reload collects a topic's contents beside the copy that is in use.
+type reload struct {
+	keys []string // that the copy had before
+	last map[string]*kgo.Record
+}
+
+// beginLoad prepares the copy for reading the topic from the start.
+func (r *Replica) beginLoad() {
+	if r.change(func() { r.applied = 0 }); r.OnReset != nil {
+		r.OnReset()
+	}
+	if r.reload = nil; r.Keys != nil && r.IsLoaded() {
+		r.reload = &reload{keys: r.Keys(), last: map[string]*kgo.Record{}}
+	}
+}
+
+// take applies a record to the copy. During a reload it only collects it, because it may be out of date: a token that
+// is revoked further on in the log must not be valid meanwhile.
+func (r *Replica) take(record *kgo.Record) {
+	key := string(record.Key)
+	if r.reload != nil {
+		r.reload.last[key] = record
+		return
+	}
+	if key != barrierKey {
+		if err := r.apply(key, record.Value); err != nil {
+			r.Logger.Warn("invalid record skipped", "topic", record.Topic, "offset", record.Offset, "error", err)
+		}
+	}
+	if record.Partition == 0 {
+		r.change(func() { r.applied = record.Offset + 1 })
+	}
+}
+
+// endLoad makes the copy equal to what a reload has collected.
+func (r *Replica) endLoad() {
+	read := r.reload
+	if read == nil {
+		return
+	}
+	r.reload = nil
+	for _, key := range read.keys {
+		if read.last[key] == nil {
+			r.take(&kgo.Record{Topic: r.Topic, Partition: -1, Key: []byte(key)})
+		}
+	}
+	byOffset := func(a, b *kgo.Record) int { return cmp.Compare(a.Offset, b.Offset) }
+	for _, record := range slices.SortedFunc(maps.Values(read.last), byOffset) {
+		r.take(record)
+	}
 }
 
 func (r *Replica) change(edit func()) {

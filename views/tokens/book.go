@@ -33,9 +33,16 @@ func Open(kafka client.Config, spec client.TopicSpec, log *slog.Logger) *Book {
 	b := new(Book)
 	b.topic = compacted.NewReplica(kafka, spec, "API tokens", log, b.apply)
 	b.People.topic = b.topic
-	// Only the tokens are discarded before a reload. Without its revocation, a session would be valid again meanwhile.
-	b.topic.OnReset = b.Clear
+	b.topic.Keys = b.tokenIDs
 	return b
+}
+
+// tokenIDs lists the keys that go if Kafka loses them. Revocations stay, because their sessions would be valid again.
+func (b *Book) tokenIDs() (ids []string) {
+	for _, t := range b.List() {
+		ids = append(ids, t.ID)
+	}
+	return ids
 }
 
 func (b *Book) apply(key string, value []byte) error {

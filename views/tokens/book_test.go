@@ -11,7 +11,7 @@ import (
 	"weir/topology/client"
 )
 
-func TestAReloadKeepsRevocationsThatKafkaHasLost(t *testing.T) {
+func TestAReloadDropsLostTokensButKeepsLostRevocations(t *testing.T) {
 	running, err := broker.Start(broker.Config{Listen: "127.0.0.1:0"})
 	if err != nil {
 		t.Fatal(err)
@@ -22,8 +22,17 @@ func TestAReloadKeepsRevocationsThatKafkaHasLost(t *testing.T) {
 	signedIn := time.Now()
 	b.People.PutEnding(access.Ending{Of: "session", At: signedIn, Until: signedIn.Add(time.Hour)})
 
-	if err := errors.Join(b.topic.Create(t.Context()), b.Load(t.Context())); err != nil {
+	lost, secret, err := access.NewToken("bot", access.Viewer, "ann", time.Time{}, signedIn)
+	if err := errors.Join(err, b.topic.Create(t.Context()), b.Load(t.Context())); err != nil {
 		t.Fatal(err)
+	}
+	b.Put(lost)
+
+	if err := b.Load(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := b.Identify(secret, signedIn); !errors.Is(err, access.ErrToken) {
+		t.Errorf("the lost token is checked with %v, want it to be invalid", err)
 	}
 	if err := b.People.Check("ann", "session", signedIn); !errors.Is(err, access.ErrSignedOut) {
 		t.Errorf("the session is checked with %v, want it to stay signed out", err)
