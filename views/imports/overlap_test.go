@@ -55,7 +55,7 @@ func (w *currentWeir) Metric(ctx context.Context, name string, params url.Values
 	zone := w.status.zone()
 	from, _ := time.ParseInLocation(time.DateOnly, params.Get("from"), zone)
 	to, _ := time.ParseInLocation(time.DateOnly, params.Get("to"), zone)
-	answer := &query.Answer{Meta: query.Meta{CaughtUpAt: new(time.Now().Add(time.Minute))}}
+	answer := &query.Answer{Meta: query.Meta{CaughtUpAt: new(w.status.Time.Add(time.Minute))}}
 	for month, sums := range w.shows(period{from, to}) {
 		start, _ := time.ParseInLocation(monthLayout, month, zone)
 		for currency, n := range sums {
