@@ -56,6 +56,11 @@ func (c comparison) run(ctx context.Context, r *runner) (*Goals, error) {
 	if r.IsGiven("bench.runs") {
 		c.rounds = r.Bench.Runs
 	}
+	if c.needsCluster && c.rounds > 1 {
+		if err := r.warmBroker(ctx, trials[0]); err != nil {
+			return new(Goals), err
+		}
+	}
 
 	ours, theirs, err := r.takeTurns(ctx, trials, c.rounds)
 	t := speedTable{new(Goals), ours, theirs}
@@ -64,6 +69,14 @@ func (c comparison) run(ctx context.Context, r *runner) (*Goals, error) {
 		err = r.savePlot("rates.svg", func(w io.Writer) error { return c.plot(w, ours) })
 	}
 	return t.Goals, err
+}
+
+// warmBroker runs a trial without keeping its figures. A new Kafka compiles its code during the first turn, which would
+// otherwise count against the version that goes first.
+func (r *runner) warmBroker(ctx context.Context, t trial) error {
+	t.options.Peers = nil
+	t.options.Profiles = ""
+	return r.try(ctx, t, ", to warm the broker", figures{})
 }
 
 // sized returns a workload's options with a comparison's orders and times, unless flags set those.
