@@ -125,6 +125,7 @@ func printFactsAdvice(w io.Writer, ordersPerDay float64, p, thin capacity.Plan) 
 	case ordersPerDay >= p.ClickHouseFrom:
 		fmt.Fprintf(w, "With that and serve.tables: remote, each weir serve needs %.1f cores and %s of disk.\n",
 			thin.Serve.Cores, size(thin.Serve.DiskGB))
+		fmt.Fprintln(w, "The table above is without ClickHouse. To see the table with it, add --clickhouse URL.")
 	case ordersPerDay >= p.CopyFrom:
 		fmt.Fprintln(w, "Until then, set remote_tables.serve_listen, or every new weir serve takes over an hour.")
 	}

@@ -32,3 +32,13 @@ func TestPlanFirstAdvisesASmallShopToRunWeirUp(t *testing.T) {
 		}
 	}
 }
+
+func TestPlanSaysHowToSizeTheSetupThatItAdvises(t *testing.T) {
+	t.Parallel()
+	for orders, needsClickHouse := range map[string]bool{"20000": false, "50000": true} {
+		r := weir(t, invocation{args: []string{"plan", "--orders-per-day", orders}})
+		if r.code != 0 || strings.Contains(r.out, "add --clickhouse URL") != needsClickHouse {
+			t.Errorf("%s orders a day: exit code %d\n%s%s", orders, r.code, r.out, r.err)
+		}
+	}
+}
