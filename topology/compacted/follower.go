@@ -77,7 +77,8 @@ func (f *Follower) load(ctx context.Context, cl *kgo.Client) error {
 		}
 		moved = !maps.Equal(before, starts[f.Topic])
 	}
-	if f.next = next; f.onLoad != nil {
+	f.next = next
+	if f.onLoad != nil {
 		f.onLoad()
 	}
 	return nil

@@ -69,11 +69,16 @@ type reload struct {
 
 // beginLoad prepares the copy for reading the topic from the start.
 func (r *Replica) beginLoad() {
-	if r.change(func() { r.applied = 0 }); r.OnReset != nil {
+	r.change(func() { r.applied = 0 })
+	r.reload = nil
+	if r.OnReset != nil {
 		r.OnReset()
 	}
-	if r.reload = nil; r.Keys != nil && r.IsLoaded() {
-		r.reload = &reload{keys: r.Keys(), last: map[string]*kgo.Record{}}
+	if r.Keys == nil {
+		return
+	}
+	if keys := r.Keys(); len(keys) > 0 || r.IsLoaded() { // an interrupted first load leaves keys too
+		r.reload = &reload{keys: keys, last: map[string]*kgo.Record{}}
 	}
 }
 
@@ -95,7 +100,7 @@ func (r *Replica) take(record *kgo.Record) {
 	}
 }
 
-// endLoad makes the copy equal to what a reload has collected.
+// endLoad deletes the keys that a reload didn't find, and applies the records that it collected.
 func (r *Replica) endLoad() {
 	read := r.reload
 	if read == nil {
@@ -104,7 +109,7 @@ func (r *Replica) endLoad() {
 	r.reload = nil
 	for _, key := range read.keys {
 		if read.last[key] == nil {
-			r.take(&kgo.Record{Topic: r.Topic, Partition: -1, Key: []byte(key)})
+			_ = r.apply(key, nil) // there is no value that could be invalid
 		}
 	}
 	byOffset := func(a, b *kgo.Record) int { return cmp.Compare(a.Offset, b.Offset) }

@@ -11,7 +11,7 @@ import (
 const (
 	// requestBytes is what any request is taken to hold: its goroutines, buffers and header, and a small response.
 	requestBytes = 32 << 10
-	// A body is held several times while it is decoded, two of them for firstErrors. Larger ones than maxDecodedBytes
+	// A body is held several times while it is decoded, including twice for firstErrors. Bodies over maxDecodedBytes
 	// are streamed, or refused.
 	bodyCopies, maxDecodedBytes = 6, 2 << 20
 )

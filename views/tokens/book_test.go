@@ -23,12 +23,9 @@ func TestAReloadDropsLostTokensButKeepsLostRevocations(t *testing.T) {
 	b.People.PutEnding(access.Ending{Of: "session", At: signedIn, Until: signedIn.Add(time.Hour)})
 
 	lost, secret, err := access.NewToken("bot", access.Viewer, "ann", time.Time{}, signedIn)
-	if err := errors.Join(err, b.topic.Create(t.Context()), b.Load(t.Context())); err != nil {
-		t.Fatal(err)
-	}
 	b.Put(lost)
 
-	if err := b.Load(t.Context()); err != nil {
+	if err := errors.Join(err, b.topic.Create(t.Context()), b.Load(t.Context())); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := b.Identify(secret, signedIn); !errors.Is(err, access.ErrToken) {
