@@ -86,6 +86,9 @@ func newApp(sys system, cmd *cobra.Command, in configs.Sourced) (*app, error) {
 	if !slices.Contains([]string{"weir up", "weir process", "weir serve", "weir config"}, cmd.CommandPath()) {
 		a.Locate()
 	}
+	if !slices.Contains([]string{"weir up", "weir config"}, cmd.CommandPath()) {
+		a.LogInToUp()
+	}
 	if err := cmp.Or(a.checkFormat(cmd), a.chooseWay(cmd)); err != nil {
 		return nil, err
 	}

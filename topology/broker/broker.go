@@ -37,6 +37,7 @@ type Config struct {
 	Advertise string  // host:port told to clients; default: where it listens
 	DataDir   string  // empty: in memory, gone at Close
 	Network   Network // default: Sockets
+	Password  string  // with which clients of the port log in as User; empty: they need no login
 
 	// Retention and RetentionBytes (of one partition) bound streams for which the topic itself says nothing. What a group
 	// with members has not read is never removed.
@@ -196,6 +197,9 @@ func Start(cfg Config) (_ *Broker, err error) {
 	watchRebalances(h)
 	ln.gate.cluster, ln.gate.transactions = b.cluster, b.txns
 	if ln.gate.unpacker, err = newUnpacker(); err != nil {
+		return nil, fmt.Errorf("broker: %w", err)
+	}
+	if ln.gate.logins, err = scramServers(cfg.Password); err != nil {
 		return nil, fmt.Errorf("broker: %w", err)
 	}
 	ln.open() // no client is served before the watch is on

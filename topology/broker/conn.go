@@ -15,6 +15,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/xdg-go/scram"
 )
 
 // Limits for external connections. kfake allocates as much memory as a request's first four bytes claim, and crashes
@@ -41,6 +42,7 @@ type gate struct {
 	cluster      *kfake.Cluster
 	transactions *txnLog // nil without a data folder
 	unpacker     *unpacker
+	logins       map[string]*scram.Server // by mechanism; nil: clients need no login
 
 	mu   sync.Mutex
 	last time.Time
@@ -67,7 +69,12 @@ func (g *gate) admit(conn net.Conn) (net.Conn, bool) {
 		conn.Close()
 		return nil, false
 	}
-	return &guarded{Conn: conn, gate: g}, true
+
+	c := &guarded{Conn: conn, gate: g}
+	if g.logins != nil {
+		c.login = &login{deadline: time.Now().Add(loginTimeout)}
+	}
+	return c, true
 }
 
 // guarded is a connection from another program. It passes on only requests that kfake can handle, and corrects the
@@ -76,6 +83,7 @@ type guarded struct {
 	net.Conn
 	gate   *gate
 	closed sync.Once
+	login  *login // nil once the client may send any request
 
 	ready []byte       // the part of the current request that kfake hasn't read yet
 	taken atomic.Int64 // this connection's share of gate.receiving
@@ -98,7 +106,7 @@ func (c *guarded) Close() error {
 
 // Read implements net.Conn.
 func (c *guarded) Read(p []byte) (int, error) {
-	if len(c.ready) == 0 {
+	for len(c.ready) == 0 {
 		if err := c.next(); err != nil {
 			c.release()
 			return 0, err
@@ -149,16 +157,24 @@ func (c *guarded) takePending() (exchange, error) {
 	return first, nil
 }
 
+// readDeadline returns the end of a wait that starts now. A client that has yet to log in gets less time.
+func (c *guarded) readDeadline(wait time.Duration) time.Time {
+	if c.login != nil {
+		return c.login.deadline
+	}
+	return time.Now().Add(wait)
+}
+
 // next waits for the next request, and checks it.
 func (c *guarded) next() error {
 	head := make([]byte, 8)
-	if err := c.SetReadDeadline(time.Now().Add(idleTimeout)); err != nil {
+	if err := c.SetReadDeadline(c.readDeadline(idleTimeout)); err != nil {
 		return err
 	}
 	if _, err := io.ReadFull(c.Conn, head[:1]); err != nil {
 		return err // closed, or idle for too long
 	}
-	if err := c.SetReadDeadline(time.Now().Add(receiveTimeout)); err != nil {
+	if err := c.SetReadDeadline(c.readDeadline(receiveTimeout)); err != nil {
 		return err
 	}
 
@@ -172,11 +188,15 @@ func (c *guarded) next() error {
 	return err
 }
 
-// check returns the frame that kfake gets in place of the client's, and notes what its response will need.
+// check returns the frame that kfake gets in place of the client's, and notes what its response will need. It
+// returns no frame for a request that it has answered itself.
 func (c *guarded) check(frame []byte) ([]byte, error) {
 	req, header, err := c.gate.decode(frame)
 	if err != nil {
 		return nil, err
+	}
+	if c.login != nil && req.Key() != kmsg.ApiVersions.Int16() {
+		return nil, c.answerLogin(req, header)
 	}
 
 	amend := c.gate.review(req)
@@ -222,6 +242,9 @@ func (c *guarded) receive(head []byte) ([]byte, error) {
 	}
 
 	frame, size := head, 4+int(binary.BigEndian.Uint32(head))
+	if c.login != nil && size > maxLoginRequest {
+		return nil, errNoLogin
+	}
 	for len(frame) < size {
 		at := len(frame)
 		n := min(size-at, max(at, smallRequest)) // double the buffer each time

@@ -6,6 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"weir/topology/broker"
 	"weir/topology/client"
 )
 
@@ -26,12 +27,12 @@ func (c *Config) mayDescribeCluster(seen visible) bool {
 	return !hasLogin(c.Kafka) || seen.has(internalTopics[0])
 }
 
-// UsesEmbedded is like IsEmbedded, but doesn't ask if weir logs in to Kafka. The embedded broker has no logins, and any
-// other would log a denial.
+// UsesEmbedded is like IsEmbedded, but doesn't ask if weir logs in to Kafka. The embedded broker has only one user, who
+// may do everything, and any other broker would log a denial.
 func UsesEmbedded(ctx context.Context, kafka client.Config, cl *kgo.Client) bool {
 	return !hasLogin(kafka) && IsEmbedded(ctx, cl)
 }
 
 func hasLogin(kafka client.Config) bool {
-	return kafka.SASL.Mechanism != "" || kafka.TLS.CertFile != ""
+	return kafka.SASL.Mechanism != "" && kafka.SASL.Username != broker.User || kafka.TLS.CertFile != ""
 }

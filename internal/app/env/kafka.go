@@ -197,7 +197,7 @@ func (e *Env) NamesEmbeddedBroker() bool {
 	_, own, err := net.SplitHostPort(e.Up.KafkaListen)
 	return err == nil && !slices.ContainsFunc(e.Kafka.Brokers, func(address string) bool {
 		host, port, err := net.SplitHostPort(address)
-		return err != nil || port != own || !isLoopback(host)
+		return err != nil || port != own || !IsLoopback(host)
 	})
 }
 

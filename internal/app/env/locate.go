@@ -136,16 +136,17 @@ func (e *Env) namesOwnServer() bool {
 	u, err := url.Parse(e.Inspect.Server)
 	host, port, _ := net.SplitHostPort(Dialable(e.Serve.Listen))
 	return err == nil && cmp.Or(u.Port(), map[string]string{"http": "80", "https": "443"}[u.Scheme]) == port &&
-		(u.Hostname() == host || isLoopback(u.Hostname()) && isLoopback(host))
+		(u.Hostname() == host || IsLoopback(u.Hostname()) && IsLoopback(host))
 }
 
 // IsLocal reports whether a host:port is on this machine.
 func IsLocal(address string) bool {
 	host, _, _ := net.SplitHostPort(address)
-	return isLoopback(host)
+	return IsLoopback(host)
 }
 
-func isLoopback(host string) bool { return host == "localhost" || net.ParseIP(host).IsLoopback() }
+// IsLoopback reports whether a host name or IP address is one that only this machine can reach.
+func IsLoopback(host string) bool { return host == "localhost" || net.ParseIP(host).IsLoopback() }
 
 // Dialable returns the address at which this machine reaches a listener, or "" if the system chooses its port.
 func Dialable(listen string) string {

@@ -40,10 +40,11 @@ func (n *Node) RunBesideUp(ctx context.Context, seat *beside.Seat) error {
 	if err := n.openDemo(time.Now()); err != nil { // it changes settings
 		return err
 	}
+	n.Kafka = client.Config{Brokers: []string{seat.Broker}, ClientID: n.Kafka.ClientID}
+	n.LogInToUp()
 	n.DataDir, n.LeaveOnStop = seat.Folder, true
 	// It keeps only the tables that it owns, because an erasure purges no others.
 	n.RecoverAhead, n.Standby, n.shared.HasPeers = false, false, func() bool { return true }
-	n.Kafka = client.Config{Brokers: []string{seat.Broker}, ClientID: n.Kafka.ClientID}
 	n.Topics.Retention = n.Up.Retention
 	in := seat.Intake
 	n.Rekeyed, n.Aliases.On, n.Forwards, n.AnyKeys = in.Rekeyed, in.HasAliases, in.Forwards, in.AnyKeys

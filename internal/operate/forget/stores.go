@@ -58,6 +58,7 @@ var stores = []store{
 	{fate: impersonal,
 		files: `topology/statefile internal/files/connect/command.go cmd/weir/access.go
 		internal/app/core/keys.go internal/app/node/protections.go internal/app/env/locate.go
+		internal/app/env/embedded.go
 		views/doctor/folder.go views/imports/folder.go`,
 		memory: `internal/app/node.Node internal/app/httpserver.Certificate
 		internal/app/beside internal/operate/dataflow.meter
