@@ -140,7 +140,7 @@ func (l *lookout) addChanges(ctx context.Context, figures monthly) error {
 	}
 	restored := map[string]json.RawMessage{}
 	for _, m := range l.plan.deletions {
-		e := m.event(l.plan.record.ID, time.Now())
+		e := m.event(l.plan.record.ID, l.plan.madeAt)
 		if m.isRestore {
 			restored[m.orderID] = e
 		} else if err := ask(orderEvents{m.orderID, []json.RawMessage{e}}); err != nil {

@@ -61,7 +61,8 @@ func (r *Record) stands() bool { return r.State == StateImporting || r.State == 
 
 // plan says which import the files become, and what happens to earlier imports of them.
 type plan struct {
-	register    Register // may be nil
+	madeAt      time.Time // by weir's clock, which dates the import's other events too
+	register    Register  // may be nil
 	record      Record
 	earlier     []Record  // the list of imports when the plan was made
 	outlook     *Outlook  // nil if weir can't tell
@@ -98,9 +99,10 @@ func (p *plan) gone() []string {
 // joined with another kind of file, as payments are with their orders. More files of the same kind leave it as it is.
 func newPlan(u *Understanding, past *past) *plan {
 	r := u.Preview
-	p := &plan{register: past.register, record: Record{State: StateImporting, Files: u.files, Answers: u.answers,
-		Mapping: u.Mapping, Orders: r.Orders, Events: r.Events, Money: r.Money, First: r.First, Last: r.Last,
-		Check: cmp.Or(u.checked, r.Check)}}
+	p := &plan{madeAt: past.now(), register: past.register,
+		record: Record{State: StateImporting, Files: u.files, Answers: u.answers,
+			Mapping: u.Mapping, Orders: r.Orders, Events: r.Events, Money: r.Money, First: r.First, Last: r.Last,
+			Check: cmp.Or(u.checked, r.Check)}}
 	p.earlier = past.records
 	var resumed []Guess
 	for _, earlier := range past.records {
@@ -259,7 +261,7 @@ func (im *importing) enter(ctx context.Context) error {
 
 // deletionEvents returns the events of the plan's deletions.
 func (im *importing) deletionEvents() iter.Seq2[[]byte, error] {
-	now := time.Now()
+	now := im.plan.madeAt
 	return func(yield func([]byte, error) bool) {
 		for _, m := range im.plan.deletions {
 			if !yield(m.event(im.plan.record.ID, now), nil) {
