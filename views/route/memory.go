@@ -11,9 +11,8 @@ import (
 const (
 	// requestBytes is what any request is taken to hold: its goroutines, buffers and header, and a small response.
 	requestBytes = 32 << 10
-	// A body is held several times while it is decoded, including twice for firstErrors. Bodies over maxDecodedBytes
-	// are streamed, or refused.
-	bodyCopies, maxDecodedBytes = 6, 2 << 20
+	// A body is held several times while it is decoded. Bodies over maxDecodedBytes are streamed, or refused.
+	bodyCopies, maxDecodedBytes = 4, 2 << 20
 )
 
 // budgeted charges the memory of a user's request to the user's share, and answers with 429 if that has no room. Events
@@ -26,14 +25,18 @@ func (s *Server) budgeted(next http.Handler) http.Handler {
 		}
 		ctx, end := fair.Memory.Begin(r.Context(), Requester(r))
 		defer end()
-		body := r.ContentLength
-		if body < 0 || body > maxDecodedBytes {
-			body = maxDecodedBytes
-		}
-		if hasMemory(ctx, w, requestBytes+bodyCopies*int(body)) {
+		if hasMemory(ctx, w, requestBytes+bodyCopies*decodedBytes(r)) {
 			next.ServeHTTP(w, r.WithContext(ctx))
 		}
 	})
+}
+
+// decodedBytes returns how much of a request's body may be decoded in memory.
+func decodedBytes(r *http.Request) int {
+	if r.ContentLength < 0 {
+		return maxDecodedBytes
+	}
+	return int(min(r.ContentLength, maxDecodedBytes))
 }
 
 // hasMemory reserves memory for a request. If there is none, it writes the refusal and returns false.

@@ -31,7 +31,12 @@ func (b *keptBody) Read(p []byte) (int, error) {
 
 // keepBody is the middleware of an operation whose body huma validates. It keeps the body for firstErrors.
 func (r Router) keepBody(ctx huma.Context, next func(huma.Context)) {
-	request, _ := humago.Unwrap(ctx)
+	const copies = 2 // the bytes, and the values that firstErrors decodes from them
+	request, w := humago.Unwrap(ctx)
+	if !hasMemory(ctx.Context(), w, copies*decodedBytes(request)) {
+		return
+	}
+
 	body := request.Body
 	request.Body = &keptBody{ReadCloser: body, schemas: r.Schemas()}
 	next(ctx)
