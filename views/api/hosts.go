@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 
 	"weir/views/route"
@@ -26,9 +27,7 @@ const AnyHost = "*"
 // GuardHosts rejects requests for unknown host names. Each allowed entry is a host name without a port, or AnyHost.
 // Only connections to a loopback address are checked, unless the everywhere argument is true.
 func GuardHosts(allowed []string, everywhere bool, next http.Handler) http.Handler {
-	if slices.Contains(allowed, AnyHost) {
-		return next
-	}
+	everything := slices.Contains(allowed, AnyHost)
 	names := map[string]bool{}
 	for _, name := range allowed {
 		names[strings.ToLower(name)] = true
@@ -37,10 +36,11 @@ func GuardHosts(allowed []string, everywhere bool, next http.Handler) http.Handl
 		names[strings.ToLower(own)] = true
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		r = withoutDefaultPort(r)
 		name, port := splitHost(r.Host)
 		at := loopback(r)
-		if names[name] || route.IsLocalName(name) || !everywhere && (at == nil || port == "" && at.Port != 80 &&
-			route.IsProxied(r)) {
+		isLocalProxy := at != nil && port == "" && at.Port != 80 && route.IsProxied(r)
+		if everything || names[name] || route.IsLocalName(name) || !everywhere && (at == nil || isLocalProxy) {
 			next.ServeHTTP(w, r)
 			return
 		}
@@ -48,6 +48,21 @@ func GuardHosts(allowed []string, everywhere bool, next http.Handler) http.Handl
 			fmt.Sprintf("host name %.100q isn't allowed; if it belongs to this "+
 				"server, add it to serve.allowed_hosts (--allow-host, WEIR_SERVE_ALLOWED_HOSTS)", name))
 	})
+}
+
+// withoutDefaultPort removes the :80 or :443 that some proxies add to the host. Browsers leave those out of an origin.
+func withoutDefaultPort(r *http.Request) *http.Request {
+	_, port := splitHost(r.Host)
+	if port != "80" && port != "443" || strings.HasSuffix(r.Header.Get("Origin"), ":"+port) {
+		return r
+	}
+	if at := loopback(r); at != nil && strconv.Itoa(at.Port) == port { // the client may have connected directly
+		return r
+	}
+
+	shorter := *r
+	shorter.Host = strings.TrimSuffix(r.Host, ":"+port)
+	return &shorter
 }
 
 func splitHost(host string) (name, port string) {

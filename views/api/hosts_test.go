@@ -34,6 +34,8 @@ func TestForeignHostNames(t *testing.T) {
 		{"from the settings", local, "weir.example.com", nil, false, 200},
 		{"from the settings, fully qualified", local, "Weir.Example.Com.:8080", nil, false, 200},
 		{"a proxy on this machine", local, "fraud.example.com", proxied, false, 200},
+		{"a proxy that names its port", local, "fraud.example.com:443", proxied, false, 200},
+		{"rebinding to port 443", "127.0.0.1:443", "evil.example:443", proxied, false, 403},
 		{"a name on the network", others, "weir.example.org:8080", nil, false, 200},
 		{"rebinding", local, "evil.example:8080", nil, false, 403},
 		{"rebinding through a tunnel", local, "evil.example:9999", nil, false, 403},
