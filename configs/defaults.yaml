@@ -238,7 +238,7 @@ up:
   kafka_listen: 127.0.0.1:9092
   retention: 7d
   retention_bytes: 8MiB         # per partition of a stream topic
-  generate: 5
+  generate: 0
 
 generate:
   rate: 20

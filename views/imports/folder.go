@@ -31,7 +31,7 @@ func CheckFolder(dir string) error {
 		return err
 	case shop != nil:
 		return ErrDemo
-	case isMarked(dir, generatedMarker):
+	case HasGenerated(dir):
 		return ErrGenerated
 	}
 	return nil
@@ -49,15 +49,11 @@ func PrepareFolder(dir string) error {
 // IsPrepared reports whether PrepareFolder has marked the data folder.
 func IsPrepared(dir string) bool { return isMarked(dir, importedMarker) }
 
-// PrepareToGenerate marks a data folder as having generated events, so that it takes no import. It fails if the folder
-// has one already.
-func PrepareToGenerate(dir string) error {
-	if IsPrepared(dir) {
-		return fmt.Errorf("%s has imported orders, which must not mix with generated ones; "+
-			"turn the generator off, or pass another folder with --data", dir)
-	}
-	return mark(dir, generatedMarker)
-}
+// PrepareToGenerate marks a new data folder as one for generated events, so that it takes no import.
+func PrepareToGenerate(dir string) error { return mark(dir, generatedMarker) }
+
+// HasGenerated reports whether PrepareToGenerate has marked the data folder.
+func HasGenerated(dir string) bool { return isMarked(dir, generatedMarker) }
 
 func isMarked(dir, marker string) bool {
 	_, err := os.Stat(filepath.Join(dir, marker))

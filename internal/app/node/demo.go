@@ -3,9 +3,7 @@ package node
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"runtime/debug"
 	"runtime/metrics"
@@ -20,7 +18,6 @@ import (
 	"weir/topology/retry"
 	answers "weir/views/checkout"
 	"weir/views/demo"
-	"weir/views/imports"
 )
 
 // demoIdle keeps the demo's quiet topics from holding event time back. One producer writes them all, in order.
@@ -36,10 +33,7 @@ func (n *Node) openDemo(now time.Time) (err error) {
 	}
 	source, other := n.givenSetting(isOwnSource), n.givenSetting(disablesDemo)
 	if n.demo == nil {
-		if _, err := os.Stat(n.BrokerDir()); !errors.Is(err, fs.ErrNotExist) {
-			return err // an existing folder without a demo shop
-		}
-		if source != "" || other != "" || imports.IsPrepared(n.DataDir) {
+		if source != "" || other != "" || !n.isNewFolder() {
 			return nil
 		}
 		if n.demo, err = demo.Create(n.DataDir, now); err != nil {
@@ -97,7 +91,7 @@ func isOwnSource(path string) bool {
 // disablesDemo reports whether a setting configures the generator or alert receivers. Receivers count because demo
 // alerts must not page anyone.
 func disablesDemo(path string) bool {
-	return path == "up.generate" || path == "webhooks" || strings.HasPrefix(path, "generate.")
+	return path == "up.generate" || path == "webhooks" || isOfGenerator(path)
 }
 
 // Soft limits of the heap while the demo loads its history, and for an hour afterwards. With the lower one, loading

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -13,15 +12,12 @@ import (
 	"weir/internal/app/env"
 	"weir/internal/app/httpserver"
 	"weir/internal/app/tuning"
-	"weir/internal/dev/generate"
 	"weir/internal/operate/backup"
 	"weir/topology"
 	"weir/topology/access"
 	"weir/topology/broker"
 	"weir/topology/client"
 	"weir/topology/engine"
-	"weir/topology/retry"
-	"weir/views/imports"
 )
 
 // RunUp runs everything until ctx ends. It calls started with the addresses once all parts are running.
@@ -85,7 +81,7 @@ func (n *Node) runUpOnce(ctx context.Context, started func(dashboard, kafka stri
 		return n.waitInUp(ctx)
 	}
 	n.parts.start("instances", n.admitPeers(n.addressOf(ln)))
-	if n.Up.Generate > 0 {
+	if n.runsDemo() || n.Up.Generate > 0 {
 		n.parts.start("generator", n.generateUp)
 	}
 	started(n.addressOf(ln), kafka.Addr())
@@ -104,9 +100,6 @@ func (n *Node) configureUp() error {
 	if n.virtual == nil { // tuning follows the real use of memory and CPU
 		n.tuner().CollectForUp()
 	}
-	if err := n.closeShopUnlessRead(); err != nil {
-		return err
-	}
 	if n.IsGiven("kafka.brokers") && !n.NamesEmbeddedBroker() {
 		n.Logger.Warn("weir up runs an embedded broker and ignores kafka.brokers; to use that cluster, "+
 			"run weir process and weir serve", "brokers", n.Kafka.Brokers, "from", n.Origin("kafka.brokers"))
@@ -119,19 +112,21 @@ func (n *Node) startBroker(network broker.Network) (*broker.Broker, error) {
 	if err := n.openDemo(time.Now()); err != nil {
 		return nil, err
 	}
-	if n.Up.Generate > 0 && n.demo == nil {
-		if err := imports.PrepareToGenerate(n.DataDir); err != nil {
-			return nil, err
-		}
+	if err := n.chooseGenerator(); err != nil {
+		return nil, err
 	}
 	if err := n.choosePartitions(); err != nil {
+		return nil, err
+	}
+	password, err := n.BrokerPassword()
+	if err != nil {
 		return nil, err
 	}
 	kafka, err := broker.Start(broker.Config{
 		Listen: n.Up.KafkaListen, DataDir: n.BrokerDir(), Partitions: n.Topics.Partitions, Network: network,
 		Retention: n.Up.Retention, RetentionBytes: int64(n.Up.RetentionBytes),
-		Delivered: topology.Delivered(),
-		TableLag:  engine.ThriftyLag * 3 / 2, SyncWrites: true, Logger: n.Logger.With("part", "broker"),
+		Delivered: topology.Delivered(), Password: password,
+		TableLag: engine.ThriftyLag * 3 / 2, SyncWrites: true, Logger: n.Logger.With("part", "broker"),
 	})
 	if err != nil {
 		return nil, err
@@ -181,43 +176,6 @@ func (n *Node) choosePartitions() error {
 	return nil
 }
 
-// closeShopUnlessRead turns the generator off where its canonical events are not among the sources, or would be mixed
-// with those of a real shop.
-func (n *Node) closeShopUnlessRead() error {
-	if (len(n.Connected()) > 0 || imports.IsPrepared(n.DataDir)) && !n.IsGiven("up.generate") {
-		n.Up.Generate = 0
-	}
-	inputs, err := n.Inputs()
-	if err != nil || n.Up.Generate == 0 {
-		return err
-	}
-	for _, topic := range n.StreamTopics() {
-		if slices.ContainsFunc(inputs, func(in configs.Input) bool { return in.Topic == topic && in.Shape == configs.Canonical }) {
-			continue
-		}
-		if n.IsGiven("up.generate") {
-			return fmt.Errorf("%s: up.generate: the event generator writes canonical events to topic %s, "+
-				"which is not a canonical source; remove preset and sources, or turn the generator off",
-				n.Origin("up.generate"), topic)
-		}
-		n.Logger.Info("event generator disabled: its topic is not a canonical source", "topic", topic)
-		n.Up.Generate = 0
-		return nil
-	}
-	return nil
-}
-
-// DescribeShop says which events weir up generates.
-func (n *Node) DescribeShop() string {
-	switch {
-	case n.runsDemo():
-		return "demo shop, open since " + n.demo.Opened().Format(time.DateOnly) + " (turn off with --generate 0)"
-	case n.Up.Generate == 0:
-		return "off"
-	}
-	return fmt.Sprintf("%g orders/s", n.Up.Generate)
-}
-
 // passingBytes bounds a partition of the streams between groups, of which nobody needs what the next group has read: the embedded broker
 // holds an entry in memory for each batch, and these topics get one of each transaction.
 const passingBytes = 1 << 20
@@ -257,25 +215,4 @@ func (n *Node) offerBackups(ctx context.Context, folder backup.Folder, kafka *br
 		n.Logger.Warn("online backups unavailable; stop weir before running `weir backup`", "error", err)
 	}
 	return nil
-}
-
-// generateAgain is the pause before a shop whose events were refused goes on.
-const generateAgain = 10 * time.Second
-
-// generateUp runs the built-in shop. Refused events, such as on a full disk, must not end the whole process.
-func (n *Node) generateUp(ctx context.Context) (err error) {
-	for run := n.runDemo; ; {
-		if !n.runsDemo() {
-			if run, err = generate.Live(n.Env); err != nil {
-				return err
-			}
-		}
-		if err = run(ctx); err == nil || ctx.Err() != nil {
-			return err
-		}
-		n.Logger.Warn("event generator failed; restarting", "in", generateAgain, "error", err)
-		if !retry.Pause(ctx, generateAgain) {
-			return nil
-		}
-	}
 }
