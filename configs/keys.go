@@ -278,7 +278,7 @@ var keys = []Key{
 		Help: "whether weir serve copies the tables of orders and entities, or asks weir process for their rows"},
 	{Path: "serve.profiles", Help: "allow other machines to access Go's profiles (/debug/pprof)"},
 	{Path: "serve.events_token_file", Help: "file with bearer tokens, one per line, for sending events " +
-		"from other machines (default: only this machine may send events)"},
+		"(without a token, only this machine may send events, and only while sign-in is off)"},
 	{Path: "serve.trusted_proxies", Help: "addresses or networks of proxies whose X-Forwarded-For header is trusted " +
 		"for per-address limits (default: none)"},
 	{Path: "serve.allowed_networks", Help: "private addresses or networks that notifications set up in the dashboard " +
@@ -293,7 +293,8 @@ var keys = []Key{
 	{Path: "serve.shutdown_delay",
 		Help: "how long to keep serving after SIGTERM while /readyz returns 503, so that load balancers can react"},
 	{Path: "access.sign_in", Flag: "sign-in", On: onServer,
-		Help: "require sign-in, until it is set to false; implied by access.issuer and access.tokens_file"},
+		Help: "require sign-in, until it is set to false; implied by access.issuer, access.tokens_file, " +
+			"and an address that other machines can reach"},
 	{Path: "access.tokens_file",
 		Help: "file with API tokens, one per line as NAME ROLE SECRET; reread for each request"},
 	{Path: "access.issuer",
@@ -333,15 +334,16 @@ var keys = []Key{
 		Help: "listen address for /metrics, /healthz, /readyz and /debug/pprof (default: none)"},
 	{Path: "process.tokens_file",
 		Help: "file with API tokens for process.listen, formatted like access.tokens_file; " +
-			"/metrics needs a viewer and /debug/pprof an admin (default: no token needed)"},
+			"/metrics needs a viewer and /debug/pprof an admin (default: weir's API tokens, if a token is needed)"},
 	{Path: "process.tls_cert_file",
 		Help: "PEM file with the certificate chain for process.listen, reloaded when it changes (default: no TLS)"},
 	{Path: "process.tls_key_file", Help: "PEM file with the certificate's key"},
 	{Path: "up.kafka_listen", Flag: "kafka-listen", On: []string{"up", "import"},
-		Help: "listen address for the embedded Kafka broker"},
+		Help: "listen address for the embedded Kafka broker; on any but a loopback address, clients need a password"},
 	{Path: "up.retention", Help: "retention of stream topics on the embedded broker"},
 	{Path: "up.retention_bytes", Help: "maximum size of a stream topic on the embedded broker, per partition"},
-	{Path: "up.generate", Flag: "generate", On: []string{"up"}, Help: "orders per second to generate (0: none)"},
+	{Path: "up.generate", Flag: "generate", On: []string{"up"},
+		Help: "orders per second to generate, instead of the demo shop (0: a real shop, without invented orders)"},
 
 	{Path: "generate.rate", Flag: "rate", On: []string{"generate"}, Help: "orders per second, averaged over a day"},
 	{Path: "generate.orders", Flag: "orders", On: []string{"generate"}, Help: "total number of orders (0: unlimited)"},

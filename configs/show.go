@@ -53,6 +53,9 @@ func (l *Loaded) Write(w io.Writer) error {
 		if k.Secret && s.Value == masked {
 			line = "# " + s.Key + ": " + masked
 		}
+		if slices.Contains(decisions, s.Key) && l.origins[s.Key].Place == Default {
+			line = "# " + line
+		}
 		lines = append(lines, line)
 		if n := utf8.RuneCountInString(line); n <= maxAligned {
 			width = max(width, n)
@@ -65,6 +68,10 @@ func (l *Loaded) Write(w io.Writer) error {
 	}
 	return nil
 }
+
+// decisions are the settings for which writing the default has an effect: it turns off the sign-in that an open address
+// implies, or the demo shop.
+var decisions = []string{"access.sign_in", "up.generate"}
 
 // maxAligned keeps one long value from pushing all origins to the right.
 const maxAligned = 60

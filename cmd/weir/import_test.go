@@ -38,7 +38,7 @@ func wantOutput(t *testing.T, got result, code int, texts ...string) {
 func TestImportProvesItselfWithSignIn(t *testing.T) {
 	t.Parallel()
 	const secret = "0123456789abcdef0123456789abcdef"
-	up := startUp(t, "access: {tokens_file: "+secretFile(t, "loader analyst "+secret)+"}\n", "--partitions", "2")
+	up := startUp(t, "access: {tokens_file: "+secretFile(t, "loader admin "+secret)+"}\n", "--partitions", "2")
 	defer up.stop()
 	file, token := writeFile(t, "sales.csv", lineExport), secretFile(t, secret)
 	run := func(args ...string) result {
@@ -53,9 +53,7 @@ func TestImportProvesItselfWithSignIn(t *testing.T) {
 	// The live feed reports another total for one order. A later export corrects another, and has a bad row.
 	live := `{"id":"live","type":"order.created","time":"2024-11-30T00:00:00Z","order_id":"A-3",` +
 		`"currency":"EUR","total":9}`
-	if _, err := up.post([][]byte{[]byte(live)}); err != nil {
-		t.Fatal(err)
-	}
+	up.wantStatus(http.StatusOK, secret, http.MethodPost, "/v1/events", live)
 	later := writeFile(t, "later.csv", strings.Replace(lineExport, "5.50", "6.50", 1)+"A-4,,c-3,p-1,1,10.00\n")
 	got := run("--currency", "EUR", "--token-file", token, "--format", "json", later)
 	var out struct{ Report imports.Report }
@@ -80,7 +78,7 @@ func TestAnUncheckedImportMarksAnswersUntilItIsCheckedOrUndone(t *testing.T) {
 		return weir(t, invocation{args: append(args, "--server", up.api, "--token-file", secretFile(t, token))})
 	}
 	load := func(text string) (id string) {
-		got := run(analyst, "import", "--currency", "EUR", "--accept", "paid", writeFile(t, "sales.csv", text))
+		got := run(admin, "import", "--currency", "EUR", "--accept", "paid", writeFile(t, "sales.csv", text))
 		wantOutput(t, got, 0, "unchecked: the columns are a guess")
 		return regexp.MustCompile(`weir import check (\w+)`).FindStringSubmatch(got.out)[1]
 	}
@@ -98,7 +96,7 @@ func TestAnUncheckedImportMarksAnswersUntilItIsCheckedOrUndone(t *testing.T) {
 	first, second := load(lineExport), load(strings.NewReplacer("A-", "B-", "2024", "2025").Replace(lineExport))
 	wantMark(march, true)
 	wantMark(may, false)
-	wantOutput(t, run(analyst, "imports"), 0, first+" unchecked bob")
+	wantOutput(t, run(analyst, "imports"), 0, first+" unchecked ann")
 
 	check := func(token, sales string) result {
 		return run(token, "imports", "check", first, "--shop-orders", "3", "--shop-sales", sales)
@@ -107,7 +105,7 @@ func TestAnUncheckedImportMarksAnswersUntilItIsCheckedOrUndone(t *testing.T) {
 	wantOutput(t, check(admin, "42.70"), 1, "0.05 EUR more than the shop shows")
 	wantMark(march, true)
 	wantOutput(t, check(admin, "43"), 0, "checked: the shop's figures match 3 orders")
-	wantOutput(t, run(analyst, "imports"), 0, first+" imported bob")
+	wantOutput(t, run(analyst, "imports"), 0, first+" imported ann")
 	up.awaitAnswer(admin, "/v1/audit?action=check-import", "matched")
 	wantMark(march, false)
 
@@ -142,7 +140,7 @@ func TestImportIntoARunningWeirEndsItsGenerator(t *testing.T) {
 	wantOutput(t, weir(t, invocation{args: append(args, file)}), 0, "ordered 42.75 EUR 42.75 EUR")
 	up.stop()
 	wantOutput(t, weir(t, invocation{args: []string{"up", "--data", data, "--generate", "1", "--listen", "127.0.0.1:0",
-		"--kafka-listen", "127.0.0.1:0"}}), 1, "has imported orders")
+		"--kafka-listen", "127.0.0.1:0"}}), 1, "belongs to a real shop")
 	up = launchUp(t, "", "--data", data)
 	defer up.stop()
 	up.says(`generator  off`)

@@ -61,33 +61,31 @@ func TestImportsRespectRolesMasksAuditAndErasure(t *testing.T) {
 	const first, second = "/v1/imports/aaaaaaaa", "/v1/imports/bbbbbbbb"
 	remote := []string{"X-Forwarded-For", "192.0.2.1"}
 	wantOutput(t, run(viewer), 0, "no imports")
-	up.importOrders(analyst, "aaaaaaaa", "orders of cus_8812ab.csv", "o-1", "o-2")
+	up.importOrders(admin, "aaaaaaaa", "orders of cus_8812ab.csv", "o-1", "o-2")
 	up.importOrders(admin, "bbbbbbbb", "more.csv", "o-2", "o-3")
 	up.awaitAnswer(admin, importedOrders, `"value":3\b`)
 
-	wantOutput(t, run(admin), 0, "aaaaaaaa imported bob", "orders of cus_8812ab.csv 2 ordered 20.00 EUR")
+	wantOutput(t, run(admin), 0, "aaaaaaaa imported ann", "orders of cus_8812ab.csv 2 ordered 20.00 EUR")
 	wantOutput(t, run(admin, "show", "aaaaaaaa"), 0, "can be undone until", "answers: --currency EUR", "tables:")
 	if got := up.request(viewer, http.MethodGet, "/v1/imports", "", remote...); got.status != http.StatusOK ||
 		strings.Contains(got.body, "cus_8812ab") {
 		t.Errorf("a role that sees masks got %s", got)
 	}
 
-	up.wantReply(analyst, http.MethodPut, first, recordOf("other.csv", "other"), http.StatusConflict, "other files")
-	up.wantReply(analyst, http.MethodPut, second, strings.Replace(recordOf("x", "hash of bbbbbbbb"), `"orders":2`,
-		`"orders":7`, 1), http.StatusOK, `"orders":2`)
-	up.wantReply(analyst, http.MethodPut, second, recordOf("x", "y"), http.StatusForbidden, "role admin", remote...)
+	up.wantReply(admin, http.MethodPut, first, recordOf("other.csv", "other"), http.StatusConflict, "other files")
+	up.wantReply(analyst, http.MethodPut, second, recordOf("x", "y"), http.StatusForbidden, "role admin")
 	up.wantReply(admin, http.MethodPost, first+"/undo", `{"replaced_by":"bbbbbbbb"}`, http.StatusConflict, "files of")
 	wantOutput(t, run(analyst, "undo", "aaaaaaaa"), 1, "needs the role admin")
 	wantOutput(t, run(admin, "undo", "cccccccc"), 1, `there is no import "cccccccc"`)
 
 	wantOutput(t, run(admin, "undo", "aaaaaaaa"), 0, "by ann: 1 order removed", "1 order kept")
 	up.wantReply(admin, http.MethodGet, importedOrders, "", http.StatusOK, `"value":2`) // without waiting
-	up.wantReply(analyst, http.MethodPut, first, recordOf("x", "hash of aaaaaaaa"), http.StatusConflict, "been undone")
+	up.wantReply(admin, http.MethodPut, first, recordOf("x", "hash of aaaaaaaa"), http.StatusConflict, "been undone")
 
 	// The list shows the files' hashes, so knowing them proves nothing.
 	const third, replace = "/v1/imports/cccccccc", `{"replaced_by":"cccccccc"}`
 	up.wantReply(viewer, http.MethodPut, third, recordOf("x", "hash of bbbbbbbb"), http.StatusForbidden, "role")
-	up.wantReply(analyst, http.MethodPut, third, recordOf("x", "hash of bbbbbbbb"), http.StatusOK, "")
+	up.wantReply(admin, http.MethodPut, third, recordOf("x", "hash of bbbbbbbb"), http.StatusOK, "")
 	up.wantReply(viewer, http.MethodPost, second+"/undo", replace, http.StatusForbidden, "role admin")
 	up.wantReply(analyst, http.MethodPost, second+"/undo", replace, http.StatusForbidden, "role admin")
 	up.wantReply(admin, http.MethodPost, second+"/undo", replace, http.StatusOK, `"undoing"`)
@@ -100,8 +98,8 @@ func TestImportsRespectRolesMasksAuditAndErasure(t *testing.T) {
 	for _, r := range audit.Records {
 		deeds = append(deeds, r.Actor+" "+r.Action+" "+r.Outcome)
 	}
-	if got, want := strings.Join(deeds, ", "), "bob save-import failed, ann undo-import done, ann undo-import failed, "+
-		"bob save-import failed, bob save-import done"; got != want {
+	if got, want := strings.Join(deeds, ", "), "ann save-import failed, ann undo-import done, ann undo-import failed, "+
+		"ann save-import failed, ann save-import done"; got != want {
 		t.Errorf("audit records:\n got %s\nwant %s", got, want)
 	}
 	up.awaitAnswer(admin, "/v1/audit?actor=bob", `"action":"POST `+first+`/undo"[^}]*"outcome":"refused"`)

@@ -27,12 +27,13 @@ func newUp(sys system) *cobra.Command {
 and an event generator. Any Kafka client can send events to it.`,
 			`A new data folder gets a demo shop with five weeks of orders, disputes and decided cases, which keeps
 selling. There is no demo shop if you pass --generate, or configure the generator, sources or
-webhooks. For your own shop, use a new data folder.`,
+webhooks. A folder that began without invented orders never gets any, so start your own shop in a
+new one, with --generate 0.`,
 			`It is meant for trials, development and small shops. Data survives restarts and crashes.`),
 		Example: `  weir up                                    # then open http://127.0.0.1:8080
   weir up --generate 0                       # no generated events; send your own
   weir up --generate 200 --data /tmp/weir    # a busy shop
-  weir up --listen :8081 --kafka-listen 127.0.0.1:9093`,
+  weir up --listen 127.0.0.1:8081 --kafka-listen 127.0.0.1:9093`,
 		Args: cobra.NoArgs,
 	}, up)
 }
@@ -40,8 +41,8 @@ webhooks. For your own shop, use a new data folder.`,
 func up(ctx context.Context, a *app, n *node.Node) error {
 	return n.RunUp(ctx, func(dashboard, kafka string) {
 		fmt.Fprintf(a.out, "weir is up\n  dashboard  %s\n  kafka      %s\n  data       %s\n  generator  %s\n"+
-			"%s%sstop it with Ctrl-C\n", dashboard, kafka, a.DataDir, n.DescribeShop(), n.DescribeTrial(),
-			n.Invite(dashboard))
+			"%s%sstop it with Ctrl-C\n", dashboard, kafka+n.DescribeLogin(), a.DataDir, n.DescribeShop(),
+			n.DescribeTrial(), n.Invite(dashboard))
 	})
 }
 
@@ -91,9 +92,9 @@ func newServe(sys system) *cobra.Command {
 tables that weir process writes to Kafka. Start as many instances as you need, all with the same
 access.secret_file. With serve.tables: remote, it asks weir process for orders and entities instead
 of copying them.`,
-			`Sign-in is off by default. Pass --sign-in or set access.issuer before you expose the server to other
-machines. It then stays on until you pass --sign-in=false.`),
-		Example: `  weir serve --brokers kafka:9092 --listen :8080
+			`On an address that other machines can reach, it requires sign-in, and prints a link for the first
+admin. Behind a proxy, pass --sign-in. Sign-in then stays on until you pass --sign-in=false.`),
+		Example: `  weir serve --brokers kafka:9092 --listen 127.0.0.1:8080
   curl 'http://127.0.0.1:8080/v1/metrics/revenue?window=1h&by=region,currency'`,
 		Args: cobra.NoArgs,
 	}, func(ctx context.Context, a *app, n *node.Node) error {

@@ -126,12 +126,12 @@ func (r *running) walk(who walker) {
 	for _, v := range r.visitAll(who) {
 		want := v.want
 		switch {
-		case who.role == access.Anyone && v.minRole != access.Anyone,
+		case who.role == access.Anyone && (v.minRole != access.Anyone || v.request == "POST /v1/events"),
 			who.role == access.Checkout && regexp.MustCompile(`^(ws|sse) `).MatchString(v.request): // it can't connect
 			want = http.StatusUnauthorized
 		case who.signIn && v.request == "POST /v1/decide?dry_run=true" && !who.role.Includes(access.Analyst),
 			who.signIn && v.request == "POST /v1/decide" && who.role != access.Admin && who.role != access.Checkout,
-			who.role == access.Viewer && v.request == "POST /v1/events",
+			v.request == "POST /v1/events" && who.role != access.Admin && who.role != access.Checkout,
 			!who.role.Includes(v.minRole) || who.masks && refusedWithMasks.MatchString(v.request):
 			want = http.StatusForbidden
 		}

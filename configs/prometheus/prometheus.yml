@@ -8,5 +8,6 @@ rule_files: [weir-rules.yml]
 
 scrape_configs:
   - job_name: weir
+    authorization: {credentials_file: /run/secrets/weir-token} # a viewer's token
     static_configs:
       - targets: [host.docker.internal:8080]

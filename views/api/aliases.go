@@ -78,7 +78,6 @@ type (
 	SearchResults        = find.SearchResults
 	ImportList           = imports.ImportList
 	ImportRegister       = imports.ImportRegister
-	Importer             = imports.Importer
 	RegisterError        = imports.RegisterError
 	IncidentDecisionBody = incidents.IncidentDecisionBody
 	Incidents            = incidents.Incidents

@@ -37,7 +37,7 @@ type changesOutput struct {
 
 func (s *Routes) registerForecast(r route.Router) {
 	const who = " It changes nothing, but the caller must be allowed to send events."
-	route.Add(r, access.Analyst, route.Op{ID: "list-imported-orders", Path: "POST /v1/imported-orders", Tag: "imports",
+	route.Add(r, access.Admin, route.Op{ID: "list-imported-orders", Path: "POST /v1/imported-orders", Tag: "imports",
 		Audit: access.ActionView, Queued: true, Summary: "List the orders of a period that only imports have reported",
 		Errors:      []int{422, 503},
 		Description: "An import uses it to find the orders that it may replace. A page can be empty." + who},
@@ -49,7 +49,7 @@ func (s *Routes) registerForecast(r route.Router) {
 			out.Body, err = destination{s}.importedOrders(ctx, in.Body)
 			return out, err
 		})
-	route.Add(r, access.Analyst, route.Op{ID: "get-order-changes", Path: "POST /v1/order-changes", Tag: "imports",
+	route.Add(r, access.Admin, route.Op{ID: "get-order-changes", Path: "POST /v1/order-changes", Tag: "imports",
 		Audit: access.ActionView, Queued: true, Summary: "Work out how some events would change Orders and Sales",
 		Errors: []int{422, 503}, MaxBody: 8 << 20,
 		Description: "An import uses it to say what the months of a period will show." + who},

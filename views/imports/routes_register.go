@@ -1,7 +1,6 @@
 package imports
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,16 +17,10 @@ import (
 type ImportRegister interface {
 	// Imports returns the records, newest first.
 	Imports(ctx context.Context) ([]Record, error)
-	// Save stores a record, and returns the stored one. It leaves another person's record alone, except for an admin.
-	Save(ctx context.Context, by Importer, r Record) (Record, error)
+	// Save stores a record, and returns the stored one. The argument by is the importer's name, if it has one.
+	Save(ctx context.Context, by string, r Record) (Record, error)
 	// Undo requests to take an import back, and returns its record. isNew is false if that was requested before.
-	Undo(ctx context.Context, by Importer, id, replacedBy string) (r Record, isNew bool, err error)
-}
-
-// Importer is who saves or undoes an import. Without sign-in, it is an admin who has no name.
-type Importer struct {
-	Name, ID string
-	IsAdmin  bool
+	Undo(ctx context.Context, by, id, replacedBy string) (r Record, isNew bool, err error)
 }
 
 // RegisterError is returned when a request to the ImportRegister is refused.
@@ -43,13 +36,12 @@ func (s *Routes) registerImportRegister(r route.Router) {
 		Audit: access.ActionView, Summary: "List the imports, with their files and sums", Errors: []int{501, 503},
 		Description: "Returns up to 1,000 imports, newest first. 501 means that this server can't keep the list."},
 		s.listImports)
-	route.Add(r, access.Analyst, route.Op{ID: "save-import", Path: "PUT /v1/imports/{id}", Tag: "imports",
+	route.Add(r, access.Admin, route.Op{ID: "save-import", Path: "PUT /v1/imports/{id}", Tag: "imports",
 		Audit: "save-import", Summary: "Record an import before its events are sent, and again when they are counted",
 		Errors: []int{409, 413, 501, 503},
 		// Amounts are strings, which the schema takes for integers. The register checks the record.
-		Edit: func(o *huma.Operation) { o.SkipValidateBody = true },
-		Description: "Choose a new id, and put it in each event as snapshot.import_id. The caller must also be allowed " +
-			"to send events. Only an admin can change another person's record; for others it is returned unchanged."},
+		Edit:        func(o *huma.Operation) { o.SkipValidateBody = true },
+		Description: "Choose a new id, and put it in each event as snapshot.import_id."},
 		s.saveImport)
 	route.Add(r, access.Admin, route.Op{ID: "undo-import", Path: "POST /v1/imports/{id}/undo", Tag: "imports",
 		Audit: "undo-import", Summary: "Take an import back", Errors: []int{404, 409, 501, 503},
@@ -90,8 +82,8 @@ func (s *Routes) listImports(ctx context.Context, in *route.Raw) (*importListOut
 	if err != nil {
 		return nil, s.registerProblem(err)
 	}
-	// These can quote the names of files, which are masked. But whoever imports must compare them with a new reading.
-	if personal.From(ctx) != nil && s.CheckSender(in.Request()) != nil {
+	// These can quote the names of files, which are masked.
+	if personal.From(ctx) != nil {
 		for i := range records {
 			r := &records[i]
 			r.Mapping, r.Answers, r.Guesses = "", Answers{}, nil
@@ -137,13 +129,10 @@ func (s *Routes) undoImport(ctx context.Context, in *undoImportInput) (*importRe
 	return &importRecordOutput{r}, nil
 }
 
-// checkImporter rejects clients who may not send events.
+// checkImporter rejects clients who may not send events. With sign-in, the gate has already done that.
 func (s *Routes) checkImporter(r *http.Request) error {
 	err := s.CheckSender(r)
-	switch {
-	case err != nil && s.SignIn != nil:
-		return huma.Error403Forbidden("from another machine, changing imports needs the role admin")
-	case err != nil && r.Header.Get("Authorization") == "": // a browser can't send an events token
+	if err != nil && r.Header.Get("Authorization") == "" { // a browser can't send an events token
 		return huma.Error403Forbidden("without sign-in, only the server's own machine may change imports; " +
 			"turn on sign-in, or pass a token from serve.events_token_file with --token-file")
 	}
@@ -176,13 +165,11 @@ func (s *Routes) registerProblem(err error) error {
 // importer is a destination that also implements imports.Register, in the name of a request's sender.
 type importer struct {
 	destination
-	by Importer
+	by string
 }
 
 func (s *Routes) importer(r *http.Request) importer {
-	who := access.From(r.Context())
-	return importer{destination{s}, Importer{Name: who.Name, ID: cmp.Or(who.ID, who.Name),
-		IsAdmin: s.SignIn == nil || who.May(access.Admin) == nil}}
+	return importer{destination{s}, access.From(r.Context()).Name}
 }
 
 // Imports implements imports.Register.

@@ -85,35 +85,52 @@ func readSecrets(file string, split func(string) []string, fix string) ([]string
 	return secrets, nil
 }
 
-// CheckSender rejects events from other machines unless the request has an events token or comes from a checkout or
-// an admin. A viewer is rejected on this machine too.
+// CheckSender rejects events unless the request has an events token, or comes from a checkout or an admin. Without
+// sign-in, it also accepts programs on this machine.
 func (s *Server) CheckSender(r *http.Request) error {
 	who := access.From(r.Context())
-	isViewer := who.Role == access.Viewer
-	if IsLocal(r) && !isViewer || SpeaksForShop(who) {
+	if s.IsOwner(r) || SpeaksForShop(who) {
 		return nil
 	}
+
 	tokens, err := s.EventTokens.Tokens()
 	if err != nil {
-		s.Logger.Error("cannot read serve.events_token_file; refusing events from other machines", "error", err)
+		s.Logger.Error("cannot read serve.events_token_file; refusing events that need its tokens", "error", err)
 		return TryAgain(huma.Error503ServiceUnavailable("the server can't read its token file; see the server log " +
 			"for details"))
 	}
 	scheme, given, _ := strings.Cut(r.Header.Get("Authorization"), " ")
-	if isViewer && !IsAmong(strings.TrimSpace(given), tokens) {
-		return huma.Error403Forbidden((&access.RoleError{Who: who, Needs: access.Admin}).Error())
-	}
-	if len(tokens) == 0 {
-		return huma.Error403Forbidden("only programs on the server's own machine may send events; " +
-			"to accept others, set serve.events_token_file to a file with a token")
-	}
-	if !strings.EqualFold(scheme, "Bearer") {
-		return Unauthorized("Bearer", "other machines need a token; send the header Authorization: Bearer TOKEN")
-	}
-	if IsAmong(strings.TrimSpace(given), tokens) {
+	isBearer := strings.EqualFold(scheme, "Bearer")
+	if isBearer && IsAmong(strings.TrimSpace(given), tokens) {
 		return nil
 	}
-	return Unauthorized(`Bearer error="invalid_token"`, "invalid token; it must be listed in serve.events_token_file")
+
+	const invalidToken = `Bearer error="invalid_token"`
+	switch {
+	case who.SignedIn():
+		return huma.Error403Forbidden((&access.RoleError{Who: who, Needs: access.Admin}).Error())
+	case s.SignIn != nil && !isBearer:
+		return Unauthorized("Bearer", "sending events needs a token; create one with `weir tokens create shop --role "+
+			"checkout`, and send the header Authorization: Bearer TOKEN")
+	case s.SignIn != nil:
+		return Unauthorized(invalidToken, "invalid token; it may have expired or been revoked. Use one with the role "+
+			"checkout or admin, or one from serve.events_token_file")
+	case len(tokens) == 0:
+		return huma.Error403Forbidden("only programs on the server's own machine may send events; " +
+			"to accept others, set serve.events_token_file to a file with a token")
+	case !isBearer:
+		return Unauthorized("Bearer", "other machines need a token; send the header Authorization: Bearer TOKEN")
+	}
+	return Unauthorized(invalidToken, "invalid token; it must be listed in serve.events_token_file")
+}
+
+// IsOwner reports whether a request may do everything: it is an admin's or, without sign-in, comes from this machine.
+// With sign-in, a loopback address proves nothing, because a tunnel or a plain proxy has one too.
+func (s *Server) IsOwner(r *http.Request) bool {
+	if s.SignIn == nil {
+		return IsLocal(r)
+	}
+	return access.From(r.Context()).May(access.Admin) == nil
 }
 
 // SpeaksForShop reports whether a signed-in user may report what happens in the shop.

@@ -29,7 +29,8 @@ func ServeViews(ctx, stopping context.Context, e *env.Env, ln net.Listener, h ht
 	if err != nil {
 		return cmp.Or(err, ln.Close())
 	}
-	h = api.Secured(e.Serve.StrictTransport(), unreadyAfter(stopping, api.BehindProxies(proxies, guardHosts(e, h))))
+	h = api.BehindProxies(proxies, guardHosts(e, closeProxies(e, h)))
+	h = api.Secured(e.Serve.StrictTransport(), unreadyAfter(stopping, h))
 	ctx, end := delayed(ctx, e.Serve.ShutdownDelay)
 	defer end()
 	return serveHTTP(ctx, ln, h, e.Serve.Connections+plainConnections, cert, e.Logger)
@@ -101,12 +102,13 @@ func ServeTables(ctx context.Context, ln net.Listener, h http.Handler, config *t
 // operatorConnections is what the endpoint of a process without a view server takes: those who watch it are few.
 const operatorConnections = 100
 
-// operators knows who may look at a process without a view server; nil: everybody.
-func operators(e *env.Env) (*signin.Service, error) {
-	if e.Process.TokensFile == "" {
+// operators returns the service that identifies the clients of a process without a view server, or nil if they need no
+// token.
+func operators(e *env.Env, accepted *access.Tokens) (*signin.Service, error) {
+	if accepted == nil {
 		return nil, nil
 	}
-	desk, err := signin.New(signin.Config{Tokens: new(access.Tokens),
+	desk, err := signin.New(signin.Config{Tokens: accepted,
 		Lines: api.SecretFile(e.Process.TokensFile).Secrets, Logger: e.Logger})
 	if err != nil {
 		return nil, fmt.Errorf("process.tokens_file: %w", err)
@@ -114,10 +116,11 @@ func operators(e *env.Env) (*signin.Service, error) {
 	return desk, nil
 }
 
-// ServeMetrics is /metrics, /healthz, /readyz and /debug/pprof of a process without a view server.
-func ServeMetrics(ctx context.Context, e *env.Env, ln net.Listener, from prometheus.Gatherer,
+// ServeMetrics is /metrics, /healthz, /readyz and /debug/pprof of a process without a view server. Unless accepted is
+// nil, metrics and profiles need one of those tokens, or one from process.tokens_file.
+func ServeMetrics(ctx context.Context, e *env.Env, ln net.Listener, accepted *access.Tokens, from prometheus.Gatherer,
 	ready func() (bool, string)) error {
-	desk, err := operators(e)
+	desk, err := operators(e, accepted)
 	if err != nil {
 		return cmp.Or(err, ln.Close())
 	}
@@ -132,6 +135,10 @@ func ServeMetrics(ctx context.Context, e *env.Env, ln net.Listener, from prometh
 	if ready != nil {
 		mux.Handle("GET /readyz", api.ReadyHandler(ready))
 	}
-	mux.Handle("/debug/pprof/", api.TokensOnly(desk, access.Admin, profiles()))
+	debug := LocalProfiles(e)
+	if desk != nil {
+		debug = api.TokensOnly(desk, access.Admin, profiles())
+	}
+	mux.Handle("/debug/pprof/", debug)
 	return serveHTTP(ctx, ln, api.Secured("", guardHosts(e, mux)), operatorConnections, cert, e.Logger)
 }

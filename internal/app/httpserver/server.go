@@ -23,9 +23,9 @@ import (
 // open longer, because they set their own deadlines.
 const (
 	headerWithin   = 5 * time.Second
-	requestWithin  = 15 * time.Second // to read the header and the body
-	responseWithin = 2 * time.Minute  // from the request's header until the client has read the whole response
-	idleWithin     = 2 * time.Minute
+	requestWithin  = 15 * time.Second  // to read the header and the body
+	responseWithin = 2 * time.Minute   // from the request's header until the client has read the whole response
+	idleWithin     = 620 * time.Second // load balancers reuse a connection for up to 600 s, and must close it first
 	drainWithin    = 5 * time.Second
 	maxHeader      = 64 << 10
 )

@@ -22,6 +22,7 @@ import (
 
 	"weir/configs"
 	"weir/internal/app/env"
+	"weir/topology/access"
 	"weir/views/live"
 )
 
@@ -217,8 +218,10 @@ func TestMetricsOfAProcessNeedATokenIfTheSettingsSaySo(t *testing.T) {
 	} {
 		e := &env.Env{Loaded: &configs.Loaded{}, Logger: slog.New(slog.DiscardHandler)}
 		scheme := "http://"
+		var accepted *access.Tokens
 		if e.Process.TokensFile = tokensFile; tokensFile != "" {
 			e.Process.TLSCertFile, e.Process.TLSKeyFile, scheme = certFile, keyFile, "https://"
+			accepted = new(access.Tokens)
 		}
 		ln, err := net.Listen("tcp", "127.0.0.1:0")
 		if err != nil {
@@ -227,7 +230,8 @@ func TestMetricsOfAProcessNeedATokenIfTheSettingsSaySo(t *testing.T) {
 		ctx, stop := context.WithCancel(t.Context())
 		ended := make(chan error, 1)
 		go func() {
-			ended <- ServeMetrics(ctx, e, ln, prometheus.NewRegistry(), func() (bool, string) { return true, "" })
+			ended <- ServeMetrics(ctx, e, ln, accepted, prometheus.NewRegistry(),
+				func() (bool, string) { return true, "" })
 		}()
 		var got []string
 		for _, path := range []string{"/metrics", "/debug/pprof/cmdline", "/healthz", "/readyz"} {

@@ -279,8 +279,9 @@ func (n *Node) startMetrics(message string, ready func() (bool, string)) error {
 		return err
 	}
 	n.Logger.Info(message, "address", ln.Addr())
+	accepted := n.operatorTokens()
 	n.parts.start("metrics endpoint", func(ctx context.Context) error {
-		return httpserver.ServeMetrics(ctx, n.Env, ln, n.shared.Registry, ready)
+		return httpserver.ServeMetrics(ctx, n.Env, ln, accepted, n.shared.Registry, ready)
 	})
 	return nil
 }

@@ -29,7 +29,8 @@ type protections struct {
 	Config     string        `json:"config,omitempty"` // the configuration file
 }
 
-// keepProtections keeps what protected the data folder at its last start, unless the user turns it off on purpose.
+// keepProtections requires sign-in on an address that other machines can reach, and keeps what protected the data folder
+// at its last start. The user can turn either off on purpose.
 func (n *Node) keepProtections(ctx context.Context) error {
 	file := filepath.Join(n.DataDir, protectionsFile)
 	var was protections
@@ -37,7 +38,7 @@ func (n *Node) keepProtections(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("%w; delete the file, and start weir with --sign-in if it had that", err)
 	}
-	if !isKnown && !n.Access.On() && !n.IsGiven("access.sign_in") {
+	if !isKnown && !n.Access.On() && !n.IsGiven("access.sign_in") && !n.IsExposed() {
 		err := n.DespiteOutages(ctx, func(ctx context.Context) (err error) {
 			was.SignIn, err = n.hasHadSignIn(ctx)
 			return err
@@ -73,6 +74,9 @@ func (was protections) apply(cfg *configs.Loaded, log *slog.Logger) (now protect
 		now.OffFrom = place
 	case cfg.Access.On() && place != configs.Default:
 		now.OffFrom = configs.Flag
+	case cfg.IsExposed() && place == configs.Default:
+		cfg.Access.SignIn, now.OffFrom = true, was.OffFrom
+		log.Info("sign-in is on, because other machines can reach this address", "listen", cfg.Serve.Listen)
 	case cfg.Access.On() || !was.SignIn:
 	case place != configs.Default && place >= was.OffFrom:
 		log.Warn("sign-in turned off; whoever reaches this weir can see and change everything",
@@ -99,7 +103,7 @@ func (n *Node) hasHadSignIn(ctx context.Context) (bool, error) {
 	if err := book.Load(ctx); err != nil {
 		return false, err
 	}
-	if slices.ContainsFunc(book.List(), func(t access.Token) bool { return t.Role == access.Admin }) {
+	if hasAdmin(book) {
 		return true, nil
 	}
 	log, err := audit.Open(n.Kafka, n.AuditTopic(), nil, n.Logger)

@@ -63,6 +63,11 @@ func TestSignInStaysOnUntilItIsTurnedOffOnPurpose(t *testing.T) {
 		"sign_in: true > sign_in: false > ":   false,
 		"tokens_file: tokens > ":              true,
 
+		"WEIR_SERVE_LISTEN=:8080":                                            true,
+		"WEIR_SERVE_LISTEN=weir.example.com:8080 > ":                         true,
+		"WEIR_SERVE_LISTEN=:8080; sign_in: false":                            false,
+		"WEIR_SERVE_LISTEN=:8080; --sign-in=false > WEIR_SERVE_LISTEN=:8080": true,
+
 		"tokens_file: tokens > sign_in: false":                  false,
 		"tokens_file: tokens, sign_in: false > sign_in: false":  true,
 		"--sign-in=true; sign_in: false >  > sign_in: false":    true,

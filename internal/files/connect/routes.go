@@ -249,11 +249,6 @@ func withConnector[T any](ctx context.Context, s *Routes, f func(context.Context
 	return out, route.TryAgain(huma.Error503ServiceUnavailable("couldn't read the topics: " + err.Error()))
 }
 
-// seesAllTopics reports whether a request may read topics other than the configured sources.
-func seesAllTopics(r *http.Request) bool {
-	return route.IsLocal(r) || access.From(r.Context()).May(access.Admin) == nil
-}
-
 type connectTopicsOutput struct {
 	Body struct {
 		Topics []string `json:"topics"`
@@ -264,7 +259,7 @@ type connectTopicsOutput struct {
 func (s *Routes) connectTopics(ctx context.Context, in *route.Raw) (*connectTopicsOutput, error) {
 	return withConnector(ctx, s, func(ctx context.Context, c Connector) (*connectTopicsOutput, error) {
 		out := &connectTopicsOutput{}
-		out.Body.All = seesAllTopics(in.Request())
+		out.Body.All = s.IsOwner(in.Request())
 		topics, err := c.Topics(ctx, out.Body.All)
 		out.Body.Topics = append([]string{}, topics...)
 		return out, err
@@ -286,7 +281,7 @@ type sampleTopicsOutput struct {
 
 func (s *Routes) sampleTopics(ctx context.Context, in *sampleTopicsInput) (*sampleTopicsOutput, error) {
 	return withConnector(ctx, s, func(ctx context.Context, c Connector) (*sampleTopicsOutput, error) {
-		if err := mayRead(ctx, c, in.Request(), in.Body.Topics); err != nil {
+		if err := s.mayRead(ctx, c, in.Request(), in.Body.Topics); err != nil {
 			return nil, err
 		}
 		out := &sampleTopicsOutput{}
@@ -308,8 +303,8 @@ func (s *Routes) proposeSources(ctx context.Context, in *proposeSourcesInput) (*
 }
 
 // mayRead returns a 403 error if the client isn't allowed to sample one of the topics.
-func mayRead(ctx context.Context, c Connector, r *http.Request, topics []string) error {
-	known, err := c.Topics(ctx, seesAllTopics(r))
+func (s *Routes) mayRead(ctx context.Context, c Connector, r *http.Request, topics []string) error {
+	known, err := c.Topics(ctx, s.IsOwner(r))
 	if err != nil {
 		return err
 	}
@@ -341,7 +336,7 @@ func (s *Routes) tryPast(ctx context.Context, in *tryPastInput) (*tryPastOutput,
 		for _, sample := range in.Body.Samples {
 			topics = append(topics, sample.Topic)
 		}
-		if err := mayRead(ctx, c, in.Request(), topics); err != nil {
+		if err := s.mayRead(ctx, c, in.Request(), topics); err != nil {
 			return nil, err
 		}
 		past, err := c.Past(ctx, in.Body)

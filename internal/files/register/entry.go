@@ -21,10 +21,7 @@ const (
 )
 
 // saved is the value under an import's id. Its record has no Undo, and is either importing or imported.
-type saved struct {
-	imports.Record
-	Owner string `json:"owner"` // the permanent id of who saved it first; empty without sign-in
-}
+type saved struct{ imports.Record }
 
 // undo is the value under an import's id and undoSuffix.
 type undo struct {

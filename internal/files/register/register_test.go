@@ -22,7 +22,7 @@ import (
 
 const retention = 180 * 24 * time.Hour
 
-var admin = imports.Importer{Name: "ann", ID: "ann", IsAdmin: true}
+const admin = "ann"
 
 // world is a view server whose test plays the orders group, and calls advance in place of the task.
 type world struct {

@@ -154,7 +154,7 @@ var (
 )
 
 // Save implements imports.ImportRegister.
-func (s *Service) Save(ctx context.Context, by imports.Importer, r imports.Record) (imports.Record, error) {
+func (s *Service) Save(ctx context.Context, by string, r imports.Record) (imports.Record, error) {
 	switch {
 	case !validID.MatchString(r.ID):
 		return r, refuse(http.StatusUnprocessableEntity, "an import's id has 8 characters from a-z and 2-7")
@@ -171,10 +171,10 @@ func (s *Service) Save(ctx context.Context, by imports.Importer, r imports.Recor
 	return s.record(r.ID)
 }
 
-func (s *Service) planSave(by imports.Importer, r imports.Record) ([]*kgo.Record, error) {
+func (s *Service) planSave(by string, r imports.Record) ([]*kgo.Record, error) {
 	now := s.Now().UTC().Truncate(time.Millisecond)
-	next := saved{r, by.ID}
-	next.By, next.At, next.UndoUntil, next.Undo = by.Name, now, now.Add(s.Retention), nil
+	next := saved{r}
+	next.By, next.At, next.UndoUntil, next.Undo = by, now, now.Add(s.Retention), nil
 	if next.State == "" {
 		next.State = imports.StateImporting
 	}
@@ -185,10 +185,8 @@ func (s *Service) planSave(by imports.Importer, r imports.Record) ([]*kgo.Record
 	case !isKnown:
 	case !hasFiles(&old.Record, r.Files) || !hasFiles(&r, old.Files):
 		return nil, refuse(http.StatusConflict, "import %s has other files; choose another id", r.ID)
-	case old.Owner != by.ID && !by.IsAdmin: // anybody may send the same files again, but the record isn't theirs
-		return nil, nil
 	default: // repeated events don't renew their orders, so the time to undo them stays
-		next.Owner, next.By, next.At, next.UndoUntil, next.Files = old.Owner, old.By, old.At, old.UndoUntil, old.Files
+		next.By, next.At, next.UndoUntil, next.Files = old.By, old.At, old.UndoUntil, old.Files
 		if old.State == imports.StateImported {
 			next.State = old.State
 		}
@@ -212,12 +210,9 @@ func (s *Service) planSave(by imports.Importer, r imports.Record) ([]*kgo.Record
 }
 
 // Undo implements imports.ImportRegister. It only stores the request, which wakes RunUndos on every server.
-func (s *Service) Undo(ctx context.Context, by imports.Importer, id, replacedBy string,
+func (s *Service) Undo(ctx context.Context, by, id, replacedBy string,
 ) (r imports.Record, isNew bool, err error) {
 	if e, _ := s.store.get(id); e.undo == nil { // clients repeat the call while they wait, which changes nothing
-		if !by.IsAdmin {
-			return r, false, refuse(http.StatusForbidden, "undoing an import needs the role admin")
-		}
 		err = s.store.update(ctx, func() ([]*kgo.Record, error) {
 			if r, err = s.record(id); err != nil || r.Undo != nil {
 				return nil, err
@@ -225,7 +220,7 @@ func (s *Service) Undo(ctx context.Context, by imports.Importer, id, replacedBy 
 			if err := s.checkUndo(&r, replacedBy); err != nil {
 				return nil, err
 			}
-			record, err := compacted.Encode(id+undoSuffix, undo{Undo: imports.Undo{By: by.Name, ReplacedBy: replacedBy,
+			record, err := compacted.Encode(id+undoSuffix, undo{Undo: imports.Undo{By: by, ReplacedBy: replacedBy,
 				At: s.Now().UTC().Truncate(time.Millisecond)}})
 			isNew = true
 			return []*kgo.Record{record}, err

@@ -72,8 +72,8 @@ func (s *Routes) registerEvents(r route.Router) {
 			"are rejected individually and the rest are written; 422 means that all were rejected. Events are " +
 			"deduplicated by id, so it is safe to retry after a lost response or a 503. A request can have up to 8 " +
 			"MiB and 10,000 events, and can use Content-Encoding gzip or zstd. CloudEvents 1.0 are accepted in " +
-			"structured, batched and binary mode. Requests from other machines need a bearer token (see the " +
-			"serve.events_token_file setting)."}, s.sendEvents)
+			"structured, batched and binary mode. Requests need a bearer token with the role checkout or admin, " +
+			"or one from serve.events_token_file. Without sign-in, the server's own machine needs none."}, s.sendEvents)
 	// Document the body only after registering the route. Otherwise huma would read and validate it before the sender
 	// is authenticated.
 	op.RequestBody = &huma.RequestBody{Required: true, Content: map[string]*huma.MediaType{

@@ -13,14 +13,12 @@ access:
   # extraVolumes below.
   signIn: true
   # Secret with API tokens. Its key "tokens" has one NAME ROLE SECRET per line. Its key "prometheus" has the SECRET of
-  # a viewer token, which monitoring.serviceMonitor uses for scraping.
+  # a viewer token, which monitoring.serviceMonitor uses to scrape all pods.
   secret: ""
   # Secret whose key "secret" has a random string, used for sessions and for masking personal data. If "", the chart
   # generates one. Set it if your tool, such as Argo CD, renders the chart without access to the cluster. Otherwise
   # every update signs all users out.
   sessionSecret: ""
-  # Also require tokens on weir process and weir sink: viewer for metrics, admin for profiles. Requires secret.
-  protectMetrics: false
 
 kafka:
   brokers: [kafka-kafka-bootstrap:9093]

@@ -4,7 +4,7 @@ config:
   access: {issuer: https://login.example.com, client_id: weir, client_secret_file: /run/secrets/company/client-secret}
 extraVolumes: [{name: company, secret: {secretName: weir-company}}]
 extraVolumeMounts: [{name: company, mountPath: /run/secrets/company, readOnly: true}]
-access: {secret: weir-access, protectMetrics: true}
+access: {secret: weir-access}
 kafka: {ensureTopics: true}
 process: {autoscaling: {enabled: true}, storage: {className: fast}}
 serve: {autoscaling: {enabled: true}}

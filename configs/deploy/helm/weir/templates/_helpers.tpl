@@ -117,11 +117,6 @@ env:
   {{- end }}
 {{- end }}
 
-{{- /* Whether weir process and weir sink require a token for metrics */}}
-{{- define "weir.protected" -}}
-{{- if and .Values.access.secret .Values.access.protectMetrics }}yes{{ end }}
-{{- end }}
-
 {{- define "weir.access" -}}
 - name: access
   secret: {secretName: {{ .Values.access.secret }}, items: [{key: tokens, path: tokens}]}

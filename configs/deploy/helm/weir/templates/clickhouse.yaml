@@ -21,7 +21,7 @@ spec:
         - name: weir
           args: [sink, clickhouse, --listen, ":8080"]
           {{- include "weir.container" $s | nindent 10 }}
-          {{- if include "weir.protected" . }}
+          {{- if .Values.access.secret }}
             - {name: WEIR_PROCESS_TOKENS_FILE, value: /run/secrets/access/tokens}
           {{- end }}
           {{- include "weir.clickhouseEnv" .Values.clickhouse | nindent 12 }}
@@ -30,13 +30,13 @@ spec:
           resources: {{ toYaml .Values.clickhouse.resources | nindent 12 }}
           volumeMounts:
             {{- include "weir.clickhouseMounts" .Values.clickhouse | nindent 12 }}
-            {{- if include "weir.protected" . }}
+            {{- if .Values.access.secret }}
             - {name: access, mountPath: /run/secrets/access, readOnly: true}
             {{- end }}
             {{- include "weir.mounts" . | nindent 12 }}
       volumes:
         {{- include "weir.clickhouseVolumes" .Values.clickhouse | nindent 8 }}
-        {{- if include "weir.protected" . }}
+        {{- if .Values.access.secret }}
         {{- include "weir.access" . | nindent 8 }}
         {{- end }}
         {{- include "weir.volumes" $s | nindent 8 }}

@@ -1,5 +1,8 @@
 {{- $m := dict "root" . "component" "monitoring" }}
 {{- if .Values.monitoring.serviceMonitor }}
+{{- if and .Values.access.signIn (not .Values.access.secret) }}
+{{- fail "monitoring.serviceMonitor needs access.secret, because /metrics needs a token" }}
+{{- end }}
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor

@@ -24,7 +24,7 @@ spec:
         - name: weir
           args: [process, --listen, ":8080", --data, /data]
           {{- include "weir.container" $p | nindent 10 }}
-          {{- if include "weir.protected" . }}
+          {{- if .Values.access.secret }}
             - {name: WEIR_PROCESS_TOKENS_FILE, value: /run/secrets/access/tokens}
           {{- end }}
           {{- if .Values.remoteTables.secret }}
@@ -42,7 +42,7 @@ spec:
           resources: {{ toYaml .Values.process.resources | nindent 12 }}
           volumeMounts:
             - {name: data, mountPath: /data}
-            {{- if include "weir.protected" . }}
+            {{- if .Values.access.secret }}
             - {name: access, mountPath: /run/secrets/access, readOnly: true}
             {{- end }}
             {{- if .Values.remoteTables.secret }}
@@ -53,7 +53,7 @@ spec:
         {{- if .Values.remoteTables.secret }}
         {{- include "weir.tables" . | nindent 8 }}
         {{- end }}
-        {{- if include "weir.protected" . }}
+        {{- if .Values.access.secret }}
         {{- include "weir.access" . | nindent 8 }}
         {{- end }}
         {{- include "weir.volumes" $p | nindent 8 }}

@@ -21,7 +21,7 @@ spec:
         - name: weir
           args: [sink, postgres, --listen, ":8080"]
           {{- include "weir.container" $s | nindent 10 }}
-          {{- if include "weir.protected" . }}
+          {{- if .Values.access.secret }}
             - {name: WEIR_PROCESS_TOKENS_FILE, value: /run/secrets/access/tokens}
           {{- end }}
             - {name: WEIR_SINK_POSTGRES_URL, value: {{ .Values.sink.url | quote }}}
@@ -35,7 +35,7 @@ spec:
             {{- if .Values.sink.passwordSecret }}
             - {name: database, mountPath: /run/secrets/database, readOnly: true}
             {{- end }}
-            {{- if include "weir.protected" . }}
+            {{- if .Values.access.secret }}
             - {name: access, mountPath: /run/secrets/access, readOnly: true}
             {{- end }}
             {{- include "weir.mounts" . | nindent 12 }}
@@ -44,7 +44,7 @@ spec:
         - name: database
           secret: {secretName: {{ . }}, items: [{key: password, path: password}]}
         {{- end }}
-        {{- if include "weir.protected" . }}
+        {{- if .Values.access.secret }}
         {{- include "weir.access" . | nindent 8 }}
         {{- end }}
         {{- include "weir.volumes" $s | nindent 8 }}
