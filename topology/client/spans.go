@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -26,7 +27,11 @@ const (
 	stablePause     = 10 * time.Millisecond
 	settlePause     = 200 * time.Millisecond
 	spanIdle        = time.Second // if no records arrive for this long, ReadSpans checks whether any are left
+	spanStall       = time.Minute // if none arrive for this long, although some are left, ReadSpans fails
 )
+
+// ErrStalled means that Kafka didn't deliver records that its offsets say it has.
+var ErrStalled = errors.New("timed out waiting for records from Kafka")
 
 // Bounds returns the start offsets and last stable offsets of the topics' partitions.
 func Bounds(ctx context.Context, adm *kadm.Client, topics ...string) (starts, ends kadm.ListedOffsets, err error) {
@@ -146,10 +151,21 @@ func EachRecord(ctx context.Context, kafka Config, topic string, spans map[int32
 // ReadSpans reads the committed records in the given spans, using its own client. It passes them to fn in batches, in
 // offset order within each partition. After each batch, it reports every partition's next offset to the reached
 // callback. It modifies the map of spans.
+//
+// It returns nil only if it has reached the end of every span. After a minute without progress, it returns ErrStalled.
 func ReadSpans(ctx context.Context, kafka Config, topic string, todo map[int32]Span, fn func([]*kgo.Record) error, reached func(int32, int64)) error {
+	return readSpans(ctx, kafka, topic, todo, spanStall, fn, reached)
+}
+
+// readSpans is ReadSpans with a given limit on the time without progress.
+func readSpans(ctx context.Context, kafka Config, topic string, todo map[int32]Span, stallLimit time.Duration,
+	fn func([]*kgo.Record) error, reached func(int32, int64),
+) error {
 	from := map[int32]kgo.Offset{}
 	for p, s := range todo {
-		from[p] = kgo.NewOffset().At(s.From)
+		if s.From < s.To {
+			from[p] = kgo.NewOffset().At(s.From)
+		}
 	}
 	cl, err := kafka.Client(kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{topic: from}), kgo.FetchIsolationLevel(kgo.ReadCommitted()),
 		kgo.KeepControlRecords(), kgo.FetchMaxWait(spanFetchWait), kgo.FetchMaxBytes(spanFetchBytes), kgo.FetchMaxPartitionBytes(spanFetchBytes/4),
@@ -158,8 +174,8 @@ func ReadSpans(ctx context.Context, kafka Config, topic string, todo map[int32]S
 		return err
 	}
 	defer cl.Close()
-	open := len(todo)
-	for open > 0 {
+	open := len(from)
+	for movedAt := time.Now(); open > 0; {
 		poll, cancel := context.WithTimeout(ctx, spanIdle)
 		fetches := cl.PollRecords(poll, spanPollRecords)
 		cancel()
@@ -167,15 +183,14 @@ func ReadSpans(ctx context.Context, kafka Config, topic string, todo map[int32]S
 			return err
 		}
 		if errors.Is(fetches.Err0(), context.DeadlineExceeded) {
-			for p, s := range todo {
-				if s.From < s.To && isEmpty(ctx, cl, topic, p, s) {
-					todo[p] = Span{s.To, s.To}
-					open--
-				}
-			}
-			if err := checkReachable(ctx, kadm.NewClient(cl), topic, todo); err != nil {
+			closed, err := closeEmptySpans(ctx, cl, topic, todo, movedAt.Add(stallLimit))
+			if err != nil {
 				return err
 			}
+			if closed == 0 {
+				continue
+			}
+			open -= closed
 		} else if errs := fetches.Errors(); len(errs) > 0 {
 			return errs[0].Err
 		}
@@ -201,8 +216,37 @@ func ReadSpans(ctx context.Context, kafka Config, topic string, todo map[int32]S
 		for p, s := range todo {
 			reached(p, s.From)
 		}
+		movedAt = time.Now()
 	}
 	return nil
+}
+
+// closeEmptySpans moves to the end of each span that has nothing left to read, and returns how many there were. If
+// there are none by the deadline, it returns ErrStalled.
+func closeEmptySpans(
+	ctx context.Context, cl *kgo.Client, topic string, todo map[int32]Span, deadline time.Time,
+) (closed int, err error) {
+	probe, cancel := context.WithDeadline(ctx, deadline)
+	defer cancel()
+	var waiting []int32
+	for p, s := range todo {
+		switch {
+		case s.From >= s.To:
+		case IsEmpty(probe, cl, topic, p, s):
+			todo[p] = Span{s.To, s.To}
+			closed++
+		default:
+			waiting = append(waiting, p)
+		}
+	}
+
+	if closed == 0 && !time.Now().Before(deadline) {
+		p := slices.Min(waiting)
+		return 0, fmt.Errorf("%w: offsets %d to %d of partition %d of %s are unread; "+
+			"check the brokers and their tiered storage, and try again",
+			ErrStalled, todo[p].From, todo[p].To-1, p, topic)
+	}
+	return closed, checkReachable(probe, kadm.NewClient(cl), topic, todo)
 }
 
 // checkReachable returns an ErrHistoryLost if a log ends before one of the spans does, so that nobody waits for records
@@ -218,21 +262,6 @@ func checkReachable(ctx context.Context, adm *kadm.Client, topic string, spans m
 	return nil
 }
 
-// isEmpty reports whether the partition's leader confirms that a span has no records, as when compaction has removed
-// the end of a log. Receiving no records isn't proof, because the broker may just be slow. If the request fails,
-// isEmpty returns false.
-func isEmpty(ctx context.Context, cl *kgo.Client, topic string, partition int32, s Span) bool {
-	found, err := fetchOnce(ctx, cl, topic, partition, s.From, readCommitted)
-	if err != nil {
-		return false
-	}
-	opts := kgo.ProcessFetchPartitionOpts{Topic: topic, Partition: partition, Offset: s.From, KeepControlRecords: true,
-		IsolationLevel: kgo.ReadCommitted()}
-	fetched, next := kgo.ProcessFetchPartition(opts, found, kgo.DefaultDecompressor(), nil)
-	return fetched.Err == nil && found.LastStableOffset >= s.To && len(fetched.Records) == 0 &&
-		(len(found.RecordBatches) == 0 || next >= s.To)
-}
-
 // FetchUncommitted returns some of a partition's records from an offset on, even those of open and aborted
 // transactions, and the offset at which to continue. The offset must be before the end of the log.
 func FetchUncommitted(
@@ -245,7 +274,7 @@ func FetchUncommitted(
 	opts := kgo.ProcessFetchPartitionOpts{Topic: topic, Partition: partition, Offset: offset}
 	fetched, next := kgo.ProcessFetchPartition(opts, found, kgo.DefaultDecompressor(), nil)
 	if fetched.Err == nil && next <= offset {
-		return nil, 0, fmt.Errorf("partition %d of %s has no record at offset %d", partition, topic, offset)
+		return nil, 0, fmt.Errorf("partition %d of %s returned no record at offset %d", partition, topic, offset)
 	}
 	return fetched.Records, next, fetched.Err
 }
@@ -262,11 +291,11 @@ func FetchCommitted(
 	opts := kgo.ProcessFetchPartitionOpts{Topic: topic, Partition: partition, Offset: offset,
 		IsolationLevel: kgo.ReadCommitted()}
 	fetched, next := kgo.ProcessFetchPartition(opts, found, kgo.DefaultDecompressor(), nil)
-	if len(found.RecordBatches) == 0 { // compaction has removed the end of the log
-		next = found.LastStableOffset
-	}
 	if fetched.Err == nil && next <= offset {
-		return nil, 0, fmt.Errorf("partition %d of %s has no record at offset %d", partition, topic, offset)
+		next = found.LastStableOffset
+		if next <= offset || !IsEmpty(ctx, cl, topic, partition, Span{offset, next}) {
+			return nil, 0, fmt.Errorf("partition %d of %s returned no record at offset %d", partition, topic, offset)
+		}
 	}
 	return fetched.Records, next, fetched.Err
 }

@@ -138,8 +138,13 @@ func (c *Cluster) read(ctx context.Context, s *Samples, todo map[int32]client.Sp
 			s.HasLocalTimes = s.HasLocalTimes || !bytes.Equal(record.Data, inUTC.of(r).Data)
 		}
 	})
-	if errors.Is(err, context.DeadlineExceeded) {
-		err = nil // the records read so far are enough
+	switch {
+	case !errors.Is(err, context.DeadlineExceeded):
+	case len(s.Records) == 0:
+		return fmt.Errorf("topic %s has records, but Kafka sent none within %v; check the brokers and their tiered "+
+			"storage, and try again", s.Name, topicTimeout)
+	default:
+		return nil // the records read so far are enough
 	}
 	return client.Diagnose(c.Config.Kafka, err)
 }

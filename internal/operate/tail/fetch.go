@@ -13,11 +13,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"weir/internal/support/tasks"
+	"weir/topology/client"
+	"weir/topology/retry"
 )
 
 // Limits of one read.
 const (
 	readWithin     = 5 * time.Second
+	refetchPause   = 100 * time.Millisecond
 	maxReadBytes   = 64 << 20
 	responseBytes  = 8 << 20
 	partitionBytes = 1 << 20
@@ -125,7 +128,7 @@ func (r *reading) fail(err error, spans ...*span) {
 	}
 }
 
-// fetch sends one request to a broker. Afterwards, at least one of the spans has advanced or failed.
+// fetch sends one request to a broker. Afterwards, a span has advanced or failed, or it has paused.
 func (r *reading) fetch(ctx context.Context, leader int32, spans []*span) {
 	end := tasks.Waiting(ctx)
 	resp, err := r.request(spans).RequestWith(ctx, r.kafka.Broker(int(leader)))
@@ -155,8 +158,24 @@ func (r *reading) fetch(ctx context.Context, leader int32, spans []*span) {
 		r.fail(fmt.Errorf("the broker sent no records (error code %d)", resp.ErrorCode), spans...)
 		return
 	}
-	for _, sp := range spans { // a broker always sends a batch if there is one, so compaction has removed the rest
-		sp.from = sp.to
+	r.skipEmpty(ctx, spans)
+}
+
+// skipEmpty finishes the spans that have nothing left to read. Slow tiered storage also returns no records, so the
+// others are fetched again after a pause, until ctx ends.
+func (r *reading) skipEmpty(ctx context.Context, spans []*span) {
+	defer tasks.Waiting(ctx)()
+	var waiting []*span
+	for _, sp := range spans {
+		if client.IsEmpty(ctx, r.kafka, sp.topic, sp.partition, client.Span{From: sp.from, To: sp.to}) {
+			sp.from = sp.to
+		} else {
+			waiting = append(waiting, sp)
+		}
+	}
+
+	if len(waiting) > 0 && !retry.Pause(ctx, refetchPause) {
+		r.fail(client.ErrStalled, waiting...)
 	}
 }
 
