@@ -209,6 +209,10 @@ func recordFrom(ctx context.Context, cl *kgo.Client, topic string, partition int
 			fetched, next = kgo.ProcessFetchPartition(opts, found, kgo.DefaultDecompressor(), nil)
 			err = fetched.Err
 		}
+		isWithheld := err == nil && next <= offset && offset < found.HighWatermark // as by slow tiered storage
+		if isWithheld && !isEndCompactedAway(ctx, cl, topic, partition, offset) {
+			err = ErrStalled
+		}
 
 		switch {
 		case len(fetched.Records) > 0:
