@@ -86,12 +86,16 @@ func topics(ctx context.Context, a *app, _ []string) error {
 	return nil
 }
 
-// ensureAll creates the topics of specs, and the one for re-keying where it can. It returns all that exist then.
+// ensureAll creates the topics of specs, the optional ones, and the one for re-keying where it can. It returns the
+// specs of the required topics.
 func (a *app) ensureAll(ctx context.Context, specs []client.TopicSpec) ([]client.TopicSpec, error) {
 	if err := a.Ensure(ctx, specs); err != nil {
 		return nil, err
 	}
 	if err := a.AddForwarding(ctx, a.ForwardedTopic()); err != nil {
+		return nil, err
+	}
+	if err := provision.EnsureOptional(ctx, &a.Config); err != nil {
 		return nil, err
 	}
 	return a.TopicSpecs()

@@ -44,6 +44,54 @@ func TestTopicsAreCreatedWhenServiceManagesMinInSync(t *testing.T) {
 	}
 }
 
+func TestTopicsLoseOnlyTheSettingsThatAServiceRefuses(t *testing.T) {
+	for _, refused := range [][]string{{compactionLag}, {minInSync}, {compactionLag, minInSync}} {
+		c := cluster(t, kfake.NumBrokers(3))
+		var accepted []string
+		c.ControlKey(kmsg.CreateTopics.Int16(), func(r kmsg.Request) (kmsg.Response, error, bool) {
+			c.KeepControl()
+			topic := r.(*kmsg.CreateTopicsRequest).Topics[0]
+			accepted = nil
+			for _, config := range topic.Configs {
+				if slices.Contains(refused, config.Name) { // without saying which one
+					response := r.ResponseKind().(*kmsg.CreateTopicsResponse)
+					response.Topics = []kmsg.CreateTopicsResponseTopic{
+						{Topic: topic.Topic, ErrorCode: kerr.InvalidConfig.Code}}
+					return response, nil, true
+				}
+				accepted = append(accepted, config.Name)
+			}
+			return nil, nil, false
+		})
+
+		archive := TopicSpec{Name: "weir-archive", Partitions: 1, Cleanup: Compact, CompactWithin: time.Hour}
+		if err := EnsureTopic(t.Context(), admin(t, c), archive); err != nil {
+			t.Fatal(err)
+		}
+		if len(accepted)+len(refused) != len(archive.Configs(3)) {
+			t.Errorf("a service that refuses %v got %v", refused, accepted)
+		}
+	}
+}
+
+func TestCleanupPoliciesAreSets(t *testing.T) {
+	adm := admin(t, cluster(t))
+	spec := TopicSpec{Name: "weir-assessments", Partitions: 1, Cleanup: "delete,compact"}
+	if err := EnsureTopic(t.Context(), adm, spec); err != nil {
+		t.Fatal(err)
+	}
+
+	for want, fits := range map[Cleanup]bool{"compact,delete": true, "compact, delete": true, Compact: false} {
+		spec.Cleanup = want
+		if err := EnsureTopic(t.Context(), adm, spec); (err == nil) != fits {
+			t.Errorf("%s: got %v", want, err)
+		}
+	}
+	if infos, err := Describe(t.Context(), adm, spec.Name); err != nil || infos[0].Cleanup != "compact,delete" {
+		t.Errorf("%+v, %v", infos, err)
+	}
+}
+
 func TestRefusalsKeepTheBrokersReason(t *testing.T) {
 	c := refusing(t, "retention.ms")
 	adm := admin(t, c)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"strconv"
@@ -26,6 +27,25 @@ const (
 	Compact Cleanup = "compact" // tables: the last row of each key stays
 	Delete  Cleanup = "delete"  // streams: records go by age and size
 )
+
+const cleanupPolicy = "cleanup.policy"
+
+// policies returns the sorted set of policies in a list. Kafka ignores their order, spaces and repetitions.
+func (c Cleanup) policies() (set []Cleanup) {
+	for policy := range strings.FieldsSeq(strings.ReplaceAll(string(c), ",", " ")) {
+		set = append(set, Cleanup(policy))
+	}
+	slices.Sort(set)
+	return slices.Compact(set)
+}
+
+// canonical returns the one spelling that all equal lists of policies share.
+func (c Cleanup) canonical() (list string) {
+	for _, policy := range c.policies() {
+		list += "," + string(policy)
+	}
+	return strings.TrimPrefix(list, ",")
+}
 
 // TopicSpec is what weir needs a topic to be.
 type TopicSpec struct {
@@ -206,18 +226,48 @@ func create(ctx context.Context, adm *kadm.Client, missing, specs []TopicSpec, h
 	return errors.Join(errs...)
 }
 
-const minInSync = "min.insync.replicas"
+const (
+	minInSync     = "min.insync.replicas"
+	compactionLag = "max.compaction.lag.ms"
+)
 
-// createTopic creates one topic. Services that manage min.insync.replicas themselves, such as MSK Serverless, refuse
-// topics that set it, so it retries without. weir doctor warns if the cluster's own value is unsafe.
-func createTopic(ctx context.Context, adm *kadm.Client, s TopicSpec, replication int16) error {
-	configs := s.Configs(replication)
-	created, err := adm.CreateTopic(ctx, s.Partitions, replication, configs, s.Name)
-	if err != nil && configs[minInSync] != nil && strings.Contains(created.ErrMessage, minInSync) {
-		delete(configs, minInSync)
-		created, err = adm.CreateTopic(ctx, s.Partitions, replication, configs, s.Name)
+// managedSettings are the settings that a topic can do without, the least important first. Some services, such as MSK
+// Serverless, manage them themselves, and refuse topics that set them.
+var managedSettings = []string{compactionLag, minInSync}
+
+// createTopic creates one topic, with as many of the managedSettings as the cluster accepts. It tries their
+// combinations, because not every service says which one it refuses. weir doctor warns if the cluster's own
+// min.insync.replicas is unsafe.
+func createTopic(ctx context.Context, adm *kadm.Client, s TopicSpec, replication int16) (err error) {
+	attempts := []map[string]*string{s.Configs(replication)}
+	for _, setting := range managedSettings {
+		for _, configs := range attempts {
+			if configs[setting] != nil {
+				without := maps.Clone(configs)
+				delete(without, setting)
+				attempts = append(attempts, without)
+			}
+		}
 	}
-	return WithReason(err, created.ErrMessage)
+
+	for _, configs := range attempts {
+		created, failure := adm.CreateTopic(ctx, s.Partitions, replication, configs, s.Name)
+		err = WithReason(failure, created.ErrMessage)
+		if !mayRefuseSetting(err) {
+			break
+		}
+	}
+	return err
+}
+
+// mayRefuseSetting reports whether an error from creating a topic may be about one of the managedSettings.
+func mayRefuseSetting(err error) bool {
+	if err == nil {
+		return false
+	}
+	isNamed := func(setting string) bool { return strings.Contains(err.Error(), setting) }
+	return errors.Is(err, kerr.InvalidConfig) || errors.Is(err, kerr.PolicyViolation) ||
+		errors.Is(err, kerr.InvalidRequest) || slices.ContainsFunc(managedSettings, isNamed)
 }
 
 // WithReason adds a broker's own message to the error for its code; nil stays nil. Managed services explain a refusal
@@ -259,7 +309,7 @@ func (s TopicSpec) Configs(replication int16) map[string]*string {
 	value := func(v string) *string { return &v }
 	c := map[string]*string{}
 	if s.Cleanup != "" {
-		c["cleanup.policy"] = value(string(s.Cleanup))
+		c[cleanupPolicy] = value(string(s.Cleanup))
 	}
 	if replication >= maxReplication { // what is acknowledged survives the loss of any broker; Kafka's default of 1 doesn't promise that
 		c[minInSync] = value("2")
@@ -268,7 +318,7 @@ func (s TopicSpec) Configs(replication int16) map[string]*string {
 		c["retention.ms"] = value(strconv.FormatInt(s.Retention.Milliseconds(), 10))
 	}
 	if s.CompactWithin > 0 {
-		c["max.compaction.lag.ms"] = value(strconv.FormatInt(s.CompactWithin.Milliseconds(), 10))
+		c[compactionLag] = value(strconv.FormatInt(s.CompactWithin.Milliseconds(), 10))
 	}
 	if s.RetentionBytes > 0 {
 		c["retention.bytes"] = value(strconv.FormatInt(s.RetentionBytes, 10))
@@ -367,8 +417,8 @@ func checkCleanup(ctx context.Context, adm *kadm.Client, specs []TopicSpec) (*Un
 			errs = append(errs, fmt.Errorf("topic %s: describe its configuration: %w%s", rc.Name, rc.Err, authorisation(rc.Err)))
 			continue
 		}
-		got := configValue(rc, "cleanup.policy")
-		if got == string(want[rc.Name]) {
+		got := configValue(rc, cleanupPolicy)
+		if Cleanup(got).canonical() == want[rc.Name].canonical() {
 			continue
 		}
 		why := "a table would lose rows that aren't updated within the retention time"
@@ -482,7 +532,7 @@ func Describe(ctx context.Context, adm *kadm.Client, topics ...string) ([]TopicI
 
 func (t *TopicInfo) fill(configs kadm.ResourceConfigs, starts, ends kadm.ListedOffsets) {
 	if i := slices.IndexFunc(configs, func(rc kadm.ResourceConfig) bool { return rc.Name == t.Name }); i >= 0 {
-		t.Cleanup = strings.TrimSpace(configValue(configs[i], "cleanup.policy"))
+		t.Cleanup = Cleanup(configValue(configs[i], cleanupPolicy)).canonical()
 		if ms, err := strconv.ParseInt(configValue(configs[i], "retention.ms"), 10, 64); err == nil {
 			t.Retention = retention(ms)
 		}

@@ -2,6 +2,7 @@ package provision
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"slices"
 
@@ -14,8 +15,23 @@ import (
 	"weir/topology/repartition"
 )
 
-// Describe describes the topics of specs, and the optional ones that exist. With topics.ensure, it first tries to
-// create the optional ones.
+// EnsureOptional creates the optional topics that the settings need, and checks the existing ones. weir starts without
+// them, but then lacks features such as the archive. A failure doesn't stop the other topics.
+func EnsureOptional(ctx context.Context, cfg *configs.Config) error {
+	cl, err := cfg.Kafka.Client()
+	if err != nil {
+		return err
+	}
+	defer cl.Close()
+
+	var errs []error
+	for _, spec := range cfg.OptionalTopics() {
+		errs = append(errs, client.EnsureTopic(ctx, kadm.NewClient(cl), spec))
+	}
+	return errors.Join(errs...)
+}
+
+// Describe describes the topics of specs, and the optional ones that exist.
 func Describe(ctx context.Context, cfg *configs.Config, specs []client.TopicSpec, log *slog.Logger) (
 	[]client.TopicInfo, error,
 ) {
@@ -33,11 +49,6 @@ func Describe(ctx context.Context, cfg *configs.Config, specs []client.TopicSpec
 		return nil, client.Diagnose(cfg.Kafka, err)
 	}
 	for _, spec := range cfg.OptionalTopics() {
-		if cfg.Topics.Ensure {
-			if err := client.EnsureTopic(ctx, adm, spec); err != nil {
-				log.Warn("cannot create an optional topic; see `weir topics acls`", "topic", spec.Name, "error", err)
-			}
-		}
 		if found, err := client.Describe(ctx, adm, spec.Name); err == nil && !found[0].Missing {
 			infos = append(infos, found[0])
 		}
