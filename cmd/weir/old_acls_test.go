@@ -53,7 +53,10 @@ func TestWeirRunsWithACLsThatPredateDecisions(t *testing.T) {
 		}
 	}
 
-	succeeds("", "topics", "--ensure")
+	ensured := weir(t, invocation{args: []string{"topics", "--ensure", "--config", file}})
+	if ensured.code != 1 || !strings.Contains(ensured.err, topology.Archive) {
+		t.Errorf("weir topics: exit code %d, want 1 and the missing archive in\n%s", ensured.code, ensured.err)
+	}
 	process := start(t, "process", config, "process", "--data", filepath.Join(t.TempDir(), "data"))
 	serve := startServe(t, config)
 	placed := time.Now().Add(-3 * time.Hour) // the sink only writes hours that are over
