@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -38,6 +39,9 @@ type Producer struct {
 	ctx     context.Context // of what is under way: it outlives a stop by flushWithin
 	cancel  context.CancelFunc
 
+	mu           sync.Mutex
+	acknowledged map[string]int64 // events, by topic
+
 	slab    []byte
 	records []kgo.Record
 
@@ -70,7 +74,7 @@ func NewProducer(ctx context.Context, e *env.Env, names ...string) (*Producer, e
 		cl.Close()
 		return nil, err
 	}
-	s := &Producer{kafka: e.Kafka, client: cl, topics: e.StreamTopics()}
+	s := &Producer{kafka: e.Kafka, client: cl, topics: e.StreamTopics(), acknowledged: map[string]int64{}}
 	s.ctx, s.cancel = context.WithCancel(context.WithoutCancel(ctx))
 	context.AfterFunc(ctx, func() { time.AfterFunc(flushWithin, s.cancel) })
 	return s, nil
@@ -110,10 +114,24 @@ func (s *Producer) Produce(topic string, key, value []byte) error {
 	return s.failed()
 }
 
-func (s *Producer) done(_ *kgo.Record, err error) {
+func (s *Producer) done(r *kgo.Record, err error) {
 	if err != nil {
 		s.failure.CompareAndSwap(nil, &err)
+		return
 	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.acknowledged[r.Topic]++
+}
+
+// Acknowledged returns how many events Kafka has confirmed so far, in all and by topic.
+func (s *Producer) Acknowledged() (total int64, byTopic map[string]int64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, n := range s.acknowledged {
+		total += n
+	}
+	return total, maps.Clone(s.acknowledged)
 }
 
 func (s *Producer) failed() error {
