@@ -55,7 +55,8 @@ func Run(ctx context.Context, e *env.Env) error {
 	g := &generation{shop: s, sink: to, log: e.Logger, paced: paced, report: 10 * time.Second, truth: truth}
 	err = g.run(ctx)
 	err = cmp.Or(err, errors.Join(to.Close(), truth.end()))
-	e.Logger.Info("event generator finished", "events", g.sent, "orders_open", s.Open())
+	sent, _ := to.Acknowledged()
+	e.Logger.Info("event generator finished", "events", sent, "orders_open", s.Open())
 	if err == nil && ctx.Err() != nil && o.Orders > 0 {
 		return env.ErrInterrupted
 	}
@@ -125,6 +126,7 @@ func fraudMix(e *env.Env) (shop.Mix, error) {
 type sink interface {
 	Send(stream, orderID string, value []byte) error
 	Close() error // returns when everything sent is stored
+	Acknowledged() (total int64, byTopic map[string]int64)
 }
 
 // generation moves events from a shop to a sink, each when it is due.
@@ -134,7 +136,7 @@ type generation struct {
 	log    *slog.Logger
 	paced  bool
 	report time.Duration // between lines in the log; 0: none
-	sent   int64
+	queued int64
 	truth  *truthFile // nil: none
 }
 
@@ -162,13 +164,16 @@ func (g *generation) run(ctx context.Context) error {
 		if err := g.truth.write(g.shop.Told()); err != nil {
 			return err
 		}
-		g.sent++
-		if g.sent&0xff == 0 {
+		g.queued++
+		if g.queued&0xff == 0 {
 			now = time.Now()
 		}
 		if g.report > 0 && now.Sub(reported) >= g.report {
-			g.log.Info("generating", "events", g.sent, "events_per_second", int64(float64(g.sent-before)/now.Sub(reported).Seconds()), "orders_open", g.shop.Open(), "at", r.At.Time().Format(time.RFC3339))
-			reported, before = now, g.sent
+			sent, _ := g.sink.Acknowledged()
+			g.log.Info("generating", "events", sent,
+				"events_per_second", int64(float64(sent-before)/now.Sub(reported).Seconds()),
+				"orders_open", g.shop.Open(), "at", r.At.Time().Format(time.RFC3339))
+			reported, before = now, sent
 		}
 	}
 	return nil
@@ -192,6 +197,7 @@ type fileSink struct {
 	w     *bufio.Writer
 	file  io.Closer // nil for standard output
 	eager bool      // someone is looking
+	lines int64
 }
 
 func newFileSink(e *env.Env, name string) (*fileSink, error) {
@@ -216,8 +222,12 @@ func (s *fileSink) Send(_, _ string, value []byte) error {
 	if err != nil {
 		return fmt.Errorf("writing events: %w", err)
 	}
+	s.lines++
 	return nil
 }
+
+// Acknowledged returns the number of lines written. A file has no topics.
+func (s *fileSink) Acknowledged() (int64, map[string]int64) { return s.lines, nil }
 
 func (s *fileSink) Close() error {
 	err := s.w.Flush()

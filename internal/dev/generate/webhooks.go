@@ -22,26 +22,24 @@ func generateWebhooks(ctx context.Context, e *env.Env, o shop.Options, paced boo
 	if err != nil {
 		return err
 	}
-	send, finish, err := webhookOutput(ctx, e, g.Senders())
+	to, err := openWebhookOutput(ctx, e, g.Senders())
 	if err != nil {
 		return err
 	}
 	truth, err := newTruthFile(e, g, o)
 	if err != nil {
-		return cmp.Or(err, finish())
+		return cmp.Or(err, to.Wait())
 	}
 	e.Logger.Info("webhook generator started", "as", e.Generate.As, "seed", o.Seed,
 		"start", o.Start.UTC().Format(time.RFC3339Nano), "rate", o.Rate, "orders", o.Orders, "life_scale", g.LifeScale())
-	sent := 0
 	for err == nil && ctx.Err() == nil {
 		w, ok := g.Next()
 		if !ok || paced && !retry.Pause(ctx, time.Until(w.Due)) {
 			break
 		}
-		err = cmp.Or(send(w), truth.write(g.Told()))
-		sent++
+		err = cmp.Or(to.Post(w), truth.write(g.Told()))
 	}
-	err = cmp.Or(err, finish())
+	err = cmp.Or(err, to.Wait())
 	if ctx.Err() != nil && errors.Is(err, context.Canceled) {
 		err = nil
 	}
@@ -50,39 +48,49 @@ func generateWebhooks(ctx context.Context, e *env.Env, o shop.Options, paced boo
 		err = cmp.Or(truth.write(g.Close()), truth.json.Encode(map[string]any{"seed": o.Seed, "books": g.Books()}))
 	}
 	err = cmp.Or(err, truth.close())
-	e.Logger.Info("webhook generator finished", "webhooks", sent)
+	e.Logger.Info("webhook generator finished", "webhooks", to.Accepted())
 	if err == nil && ctx.Err() != nil && o.Orders > 0 {
 		return env.ErrInterrupted
 	}
 	return err
 }
 
-// webhookOutput opens the file or server that --output names.
-func webhookOutput(ctx context.Context, e *env.Env, senders []string) (
-	send func(shophooks.Webhook) error, finish func() error, err error,
-) {
+// webhookOutput is a server or a file.
+type webhookOutput interface {
+	Post(shophooks.Webhook) error
+	Wait() error
+	Accepted() int64
+}
+
+type webhookFile struct{ *fileSink }
+
+func (f webhookFile) Post(w shophooks.Webhook) error { return f.Send("", "", w.Body) }
+func (f webhookFile) Wait() error                    { return f.Close() }
+func (f webhookFile) Accepted() int64                { return f.lines }
+
+// openWebhookOutput opens the file or server that --output names.
+func openWebhookOutput(ctx context.Context, e *env.Env, senders []string) (webhookOutput, error) {
 	to := e.Generate.Output
 	if to == "" {
-		return nil, nil, errors.New("--as needs --output: a file, - for standard output, or the URL of a weir server")
+		return nil, errors.New("--as needs --output: a file, - for standard output, or the URL of a weir server")
 	}
 	if !strings.HasPrefix(to, "http://") && !strings.HasPrefix(to, "https://") {
 		file, err := newFileSink(e, to)
 		if err != nil {
-			return nil, nil, err
+			return nil, err
 		}
-		return func(w shophooks.Webhook) error { return file.Send("", "", w.Body) }, file.Close, nil
+		return webhookFile{file}, nil
 	}
 	secrets := map[string]string{}
 	for _, name := range senders {
 		all, err := route.SecretFile(e.Providers.SecretFile(name)).Secrets()
 		if err != nil {
-			return nil, nil, fmt.Errorf("providers.%s_secret_file: %w", name, err)
+			return nil, fmt.Errorf("providers.%s_secret_file: %w", name, err)
 		}
 		if len(all) == 0 {
-			return nil, nil, fmt.Errorf("cannot sign the webhooks; set providers.%s_secret_file as on the server", name)
+			return nil, fmt.Errorf("cannot sign the webhooks; set providers.%s_secret_file as on the server", name)
 		}
 		secrets[name] = all[0]
 	}
-	poster := shophooks.NewPoster(ctx, to, secrets)
-	return poster.Post, poster.Wait, nil
+	return shophooks.NewPoster(ctx, to, secrets), nil
 }

@@ -72,6 +72,7 @@ func connectSources(ctx context.Context, e *env.Env) (*ingest.Producer, error) {
 // producer is where replayed events go.
 type producer interface {
 	Produce(topic string, key, value []byte) error
+	Acknowledged() (total int64, byTopic map[string]int64)
 }
 
 // replaying sends events from files.
@@ -80,8 +81,8 @@ type replaying struct {
 	to   producer // nil: a dry run
 	pace *pace
 
-	began time.Time
-	sent  map[string]int64 // by topic
+	began  time.Time
+	queued map[string]int64 // events passed to the producer, by topic
 
 	retention time.Duration // of orders
 	old       int64         // events sent that are older
@@ -90,7 +91,7 @@ type replaying struct {
 const showEvery = 512 // events between looks at the clock of the progress bar
 
 func newReplaying(sources ingest.Sources, to producer, p *pace) *replaying {
-	return &replaying{Parser: &Parser{Sources: sources}, to: to, pace: p, sent: map[string]int64{},
+	return &replaying{Parser: &Parser{Sources: sources}, to: to, pace: p, queued: map[string]int64{},
 		began: time.Now()}
 }
 
@@ -108,14 +109,14 @@ func (r *replaying) files(ctx context.Context, stdin io.Reader, names []string, 
 		case errors.Is(err, io.EOF) || ctx.Err() != nil:
 			return nil
 		case err != nil && n > 1:
-			return fmt.Errorf("%w; the earlier events were sent", err)
+			return fmt.Errorf("%w; the replay stopped there", err)
 		case err != nil:
 			return fmt.Errorf("%w; nothing was sent", err)
 		}
 		if r.pace.wait(ctx, next.at); ctx.Err() != nil {
 			return nil
 		}
-		r.sent[next.topic]++
+		r.queued[next.topic]++
 		if r.retention > 0 && r.began.Sub(next.at.Time()) > r.retention && !events.last.isTables() {
 			r.old++
 		}
@@ -126,17 +127,27 @@ func (r *replaying) files(ctx context.Context, stdin io.Reader, names []string, 
 			}
 		}
 		if n%showEvery == 0 || r.pace.factor > 0 {
-			bar.Show(n, events.BytesRead())
+			sent, _ := r.sent()
+			bar.Show(sent, int64(float64(events.BytesRead())*float64(sent)/float64(n)))
 		}
 	}
 }
 
+// all returns the number of queued events.
 func (r *replaying) all() int64 {
 	var n int64
-	for _, sent := range r.sent {
-		n += sent
+	for _, queued := range r.queued {
+		n += queued
 	}
 	return n
+}
+
+// sent returns the number of events that Kafka has acknowledged, or that a dry run would send.
+func (r *replaying) sent() (total int64, byTopic map[string]int64) {
+	if r.to == nil {
+		return r.all(), r.queued
+	}
+	return r.to.Acknowledged()
 }
 
 // tell says what was sent and what was refused.
@@ -146,14 +157,20 @@ func (r *replaying) tell(w io.Writer) error {
 	if r.Tables != nil {
 		b.WriteString(r.Tables.Text())
 	}
+	sent, byTopic := r.sent()
 	if r.to == nil {
-		fmt.Fprintf(&b, "would send %s (--dry-run)\n", spelling.Count(r.all(), "event"))
+		fmt.Fprintf(&b, "would send %s (--dry-run)\n", spelling.Count(sent, "event"))
 	} else {
-		fmt.Fprintf(&b, "sent %s in %v (%d per second)\n", spelling.Count(r.all(), "event"), took.Round(time.Millisecond),
-			int64(float64(r.all())/took.Seconds()))
+		fmt.Fprintf(&b, "sent %s in %v (%d per second)\n", spelling.Count(sent, "event"), took.Round(time.Millisecond),
+			int64(float64(sent)/took.Seconds()))
 	}
-	for _, t := range slices.Sorted(maps.Keys(r.sent)) {
-		fmt.Fprintf(&b, "  %-20s %d\n", t, r.sent[t])
+	for _, t := range slices.Sorted(maps.Keys(byTopic)) {
+		fmt.Fprintf(&b, "  %-20s %d\n", t, byTopic[t])
+	}
+	if missing := r.all() - sent; missing > 0 {
+		fmt.Fprintf(&b, "Kafka didn't confirm %s, not necessarily the last ones; "+
+			"replay the whole input again, which is safe because weir ignores duplicates\n",
+			spelling.Count(missing, "event"))
 	}
 	if r.ignored > 0 {
 		fmt.Fprintf(&b, "skipped %s whose type the mapping ignores\n", spelling.Count(r.ignored, "line"))

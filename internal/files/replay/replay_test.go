@@ -66,6 +66,16 @@ type taken struct{ topic, key, value string }
 type taker struct {
 	records []taken
 	fail    error
+	lost    int // the last records, which aren't acknowledged
+}
+
+func (k *taker) Acknowledged() (total int64, byTopic map[string]int64) {
+	byTopic = map[string]int64{}
+	for _, r := range k.records[:max(0, len(k.records)-k.lost)] {
+		total++
+		byTopic[r.topic]++
+	}
+	return total, byTopic
 }
 
 func (k *taker) Produce(topic string, key, value []byte) error {
@@ -165,6 +175,24 @@ func TestReplayRefusesWhatIsNoEventByLineNumber(t *testing.T) {
 	for _, says := range []string{"sent 3 events", "orders               1", "refused 16 lines", "… and 6 more"} {
 		if !strings.Contains(told.String(), says) {
 			t.Errorf("%q is not told in\n%s", says, told.String())
+		}
+	}
+}
+
+func TestReplayCountsOnlyAcknowledgedEvents(t *testing.T) {
+	r := replayerOf(t, &taker{lost: 2}, nil)
+	name := written(t, []byte(order1+"\n"+payment1+"\n"+shipment1))
+	if err := r.files(t.Context(), nil, []string{name}, quiet); err != nil {
+		t.Fatal(err)
+	}
+
+	var summary strings.Builder
+	if err := r.tell(&summary); err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []string{"sent 1 event ", "didn't confirm 2 events", "replay the whole input again"} {
+		if got := summary.String(); !strings.Contains(got, want) || strings.Contains(got, "payments") {
+			t.Errorf("want %q and no payments in\n%s", want, got)
 		}
 	}
 }
@@ -337,7 +365,10 @@ func (s sent) Produce(topic string, _, _ []byte) error {
 	return nil
 }
 
+func (sent) Acknowledged() (int64, map[string]int64) { return 0, nil }
+
 type stopper struct {
+	discard
 	cancel func()
 	n      int
 }
@@ -360,4 +391,5 @@ func (endless) Read(p []byte) (int, error) {
 
 type discard struct{}
 
-func (discard) Produce(string, []byte, []byte) error { return nil }
+func (discard) Produce(string, []byte, []byte) error    { return nil }
+func (discard) Acknowledged() (int64, map[string]int64) { return 0, nil }

@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/http"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -26,6 +27,7 @@ type Poster struct {
 	client   *http.Client
 	server   string
 	secrets  map[string]string
+	accepted atomic.Int64
 }
 
 // NewPoster returns a poster for the server at a URL. It needs a secret for each sender.
@@ -48,6 +50,9 @@ func (p *Poster) Post(w Webhook) error {
 	p.requests.Go(func() error {
 		for try := 1; ; try++ {
 			status, err := p.deliver(w)
+			if status == http.StatusOK {
+				p.accepted.Add(1)
+			}
 			if status != http.StatusServiceUnavailable || try == maxTries || !retry.Pause(p.ctx, time.Second) {
 				return err
 			}
@@ -55,6 +60,9 @@ func (p *Poster) Post(w Webhook) error {
 	})
 	return nil
 }
+
+// Accepted returns how many webhooks the server has confirmed.
+func (p *Poster) Accepted() int64 { return p.accepted.Load() }
 
 // Wait waits for all deliveries, and returns the first error.
 func (p *Poster) Wait() error {
