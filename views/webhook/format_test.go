@@ -171,3 +171,17 @@ func TestAReceiverIsToldWhatItWants(t *testing.T) {
 		t.Error("a severity that is not known is left out")
 	}
 }
+
+func TestALongTextKeepsAllThatFitsInSlack(t *testing.T) {
+	for text, want := range map[string]string{
+		"0123456789":    "0123456789",
+		"0123456789a":   "0123456…",
+		"01&3456789":    "01&amp;…",
+		"0123<56789":    "0123…",
+		"012345é789abc": "012345…",
+	} {
+		if got := slackSafe(text, 10); got != want {
+			t.Errorf("%q became %q, want %q", text, got, want)
+		}
+	}
+}

@@ -2,6 +2,7 @@ package webhook
 
 import (
 	"encoding/json"
+	"regexp"
 	"strings"
 
 	"weir/topology/spelling"
@@ -82,10 +83,8 @@ var slackEscape = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;")
 
 // slackSafe escapes a text, so that it cannot become a link or a mention, and keeps it within n bytes.
 func slackSafe(text string, n int) string {
-	const longest = 5 // "&amp;" for one byte
-	safe := slackEscape.Replace(text)
-	if len(safe) <= n {
-		return safe
-	}
-	return slackEscape.Replace(spelling.Shorten(text, n/longest))
+	return cutEntity.ReplaceAllString(spelling.Shorten(slackEscape.Replace(text), n), "…")
 }
+
+// cutEntity matches the start of an entity such as "&amp;" at the end of a shortened text.
+var cutEntity = regexp.MustCompile(`&[a-z]*…$`)
