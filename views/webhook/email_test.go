@@ -2,6 +2,7 @@ package webhook
 
 import (
 	"bytes"
+	"context"
 	"crypto/tls"
 	"encoding/json"
 	"encoding/pem"
@@ -13,6 +14,7 @@ import (
 	"net/mail"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -29,6 +31,7 @@ import (
 // mailServer is an SMTP server for the user "ann@shop.example". It has no mailbox "gone", and "full" is over its quota.
 type mailServer struct {
 	received chan receivedMail
+	scan     atomic.Pointer[func()] // runs before an email is confirmed
 }
 
 type receivedMail struct {
@@ -77,6 +80,9 @@ func (s *mailSession) Data(r io.Reader) (err error) {
 		return &smtp.SMTPError{Code: 554, Message: "spam"}
 	}
 	s.received <- s.receivedMail
+	if scan := s.scan.Load(); scan != nil {
+		(*scan)()
+	}
 	return err
 }
 
@@ -85,7 +91,7 @@ func (s *mailSession) Logout() error { return nil }
 
 // startMailServer returns a server for a URL scheme, and a receiver that it accepts.
 func startMailServer(t *testing.T, scheme string) (*mailServer, Receiver) {
-	m := &mailServer{make(chan receivedMail, 10)}
+	m := &mailServer{received: make(chan receivedMail, 10)}
 	server := smtp.NewServer(smtp.BackendFunc(func(c *smtp.Conn) (smtp.Session, error) {
 		return &mailSession{mailServer: m, conn: c}, nil
 	}))
@@ -230,6 +236,35 @@ func TestASilentMailServerIsLeftAfterTheTimeout(t *testing.T) {
 		To: []string{"b@shop.example"}, Timeout: 100 * time.Millisecond}
 	if a := mailed(t, r, incidentOf("")); a.String() != "no response within 100ms" {
 		t.Errorf("got %s", a)
+	}
+}
+
+func TestAMailServerMayConfirmAfterTheTimeout(t *testing.T) {
+	t.Parallel()
+	server, r := startMailServer(t, schemeInsecure)
+	if wait := r.Filled().Timeout; wait < 5*time.Minute {
+		t.Errorf("weir waits %v for a greeting, but RFC 5321 asks for five minutes", wait)
+	}
+
+	r.Timeout = time.Second
+	server.scan.Store(new(func() { <-time.After(2 * r.Timeout) }))
+	if a := mailed(t, r, incidentOf("")); !a.Accepted() {
+		t.Errorf("got %s", a)
+	}
+}
+
+func TestStoppingDoesNotWaitForAConfirmation(t *testing.T) {
+	server, r := startMailServer(t, schemeInsecure)
+	running, stop := context.WithCancel(t.Context())
+	defer stop()
+	server.scan.Store(new(func() {
+		stop()
+		<-t.Context().Done()
+	}))
+
+	answers, err := Try(running, r, "")
+	if err != nil || answers[0].Err != errUnconfirmed {
+		t.Errorf("got %v, %v", answers, err)
 	}
 }
 

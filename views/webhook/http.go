@@ -14,6 +14,7 @@ import (
 	"net/http"
 	"net/netip"
 	"net/url"
+	"os"
 	"regexp"
 	"slices"
 	"strconv"
@@ -71,7 +72,7 @@ func newPoster(r Receiver, publicURL string) (*poster, error) {
 // dialer returns a dialer that asks MayReach about each address after the name is resolved, so that no DNS record can
 // lead past the check.
 func (r Receiver) dialer() *net.Dialer {
-	d := &net.Dialer{Timeout: r.Timeout, KeepAlive: 30 * time.Second}
+	d := &net.Dialer{Timeout: min(r.Timeout, maxTimeout), KeepAlive: 30 * time.Second}
 	if r.MayReach != nil {
 		d.Control = func(_, address string, _ syscall.RawConn) error {
 			to, err := netip.ParseAddrPort(address)
@@ -84,17 +85,18 @@ func (r Receiver) dialer() *net.Dialer {
 	return d
 }
 
-// post sends an event once, within the receiver's timeout. Of the answer's body, that many bytes are kept; the rest, up to
-// maxAnswerBytes, is read so that the connection can be used again.
+// post sends an event once. An HTTP request must end within the receiver's timeout. Of the answer's body, that many
+// bytes are kept; the rest, up to maxAnswerBytes, is read so that the connection can be used again.
 func (p *poster) post(ctx context.Context, e *envelope, keep int64) Answer {
-	ctx, cancel := context.WithTimeout(ctx, p.receiver.Timeout)
-	defer cancel()
 	started := time.Now()
 	if p.receiver.Format == Email {
 		a := p.mail(ctx, e)
 		a.Took = time.Since(started)
 		return a
 	}
+
+	ctx, cancel := context.WithTimeout(ctx, p.receiver.Timeout)
+	defer cancel()
 	req, err := p.request(ctx, e, started)
 	if err != nil {
 		return Answer{Err: err}
@@ -181,7 +183,7 @@ func (p *poster) withoutAddress(err error) error {
 	if errors.As(err, &u) {
 		err = u.Err
 	}
-	if errors.Is(err, context.DeadlineExceeded) {
+	if errors.Is(err, context.DeadlineExceeded) || errors.Is(err, os.ErrDeadlineExceeded) {
 		return fmt.Errorf("no response within %s", p.receiver.Timeout)
 	}
 	return err
@@ -210,6 +212,11 @@ func try(ctx context.Context, r Receiver, publicURL string) (Answer, error) {
 	e, err := sample(time.Now().UTC().Truncate(time.Second))
 	if err != nil {
 		return Answer{}, err
+	}
+	if r.Format == Email { // somebody is waiting, and a server on the wrong port may never greet
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeoutCause(ctx, tryMailWithin, fmt.Errorf("no response within %s", tryMailWithin))
+		defer cancel()
 	}
 	a := p.post(ctx, e, maxAnswerBytes)
 	a.Body = r.withoutSecrets(a.Body)

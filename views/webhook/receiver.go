@@ -46,7 +46,7 @@ type Receiver struct {
 	SecretFile  string        `yaml:"secret_file"` // one secret a line; read at each request
 	HeaderFile  string        `yaml:"header_file"` // NAME: VALUE, to authenticate with; read at each request
 	TLS         client.HTTPS  `yaml:"tls"`
-	Timeout     time.Duration `yaml:"timeout"` // of one request; 0: 10 s
+	Timeout     time.Duration `yaml:"timeout"` // of one request, or one step of an email; 0: 10 s, or 5 min
 	// GiveUpAfter is the age at which an undelivered alert goes to the dead letters; 0: 3 days.
 	GiveUpAfter time.Duration `yaml:"give_up_after"`
 	// MaxAttempts failures of one alert, while the receiver takes others, do the same; 0: no limit.
@@ -116,6 +116,9 @@ func (r Receiver) Filled() Receiver {
 	}
 	if r.Timeout == 0 {
 		r.Timeout = defaultTimeout
+		if r.Format == Email {
+			r.Timeout = defaultMailTimeout
+		}
 	}
 	if r.GiveUpAfter == 0 {
 		r.GiveUpAfter = defaultAge
@@ -241,8 +244,12 @@ func (r Receiver) mistakes() []error {
 	if err := r.TLS.Validate(r.mayEncrypt()); err != nil {
 		errs = append(errs, err)
 	}
-	fail(r.Timeout < 100*time.Millisecond || r.Timeout > maxTimeout,
-		"timeout: %s is out of range (100ms to 1m)", r.Timeout)
+	longest := maxTimeout
+	if r.Format == Email {
+		longest = confirmWithin
+	}
+	fail(r.Timeout < 100*time.Millisecond || r.Timeout > longest,
+		"timeout: %s is out of range (100ms to %dm)", r.Timeout, int(longest.Minutes()))
 	fail(r.GiveUpAfter < minAge || r.GiveUpAfter > maxAge,
 		"give_up_after: %s is out of range (1m to 30d)", r.GiveUpAfter)
 	fail(r.MaxAttempts < 0 || r.MaxAttempts > maxAttempts,

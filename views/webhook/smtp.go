@@ -14,6 +14,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/wneessen/go-mail"
 	"github.com/wneessen/go-mail/smtp"
@@ -34,6 +35,14 @@ const (
 	smtpOK          = 250
 	smtpClosing     = 421
 	smtpMailboxFull = 552 // or too many recipients; RFC 5321, section 4.5.3.1.10, says to retry
+)
+
+// How long weir waits for a mail server. The first two are from RFC 5321, section 4.5.3.2.
+const (
+	defaultMailTimeout = 5 * time.Minute  // for the greeting, and for each later step
+	confirmWithin      = 10 * time.Minute // after the final dot, when giving up would send the email twice
+	quitWithin         = 2 * time.Second
+	tryMailWithin      = 25 * time.Second // for a whole test email
 )
 
 // reply is a mail server's response to one email.
@@ -70,15 +79,24 @@ func (p *poster) mail(ctx context.Context, e *envelope) Answer {
 	if err != nil {
 		return Answer{Err: err}
 	}
+
+	ctx, hangUp := context.WithCancel(ctx)
+	defer hangUp()
 	hostname, _ := os.Hostname() // there are other names
 	session, err := p.receiver.dial(ctx, helloName(hostname, p.publicURL, p.receiver.From))
 	a := failure(err, again) // a wrong password is likely to be corrected
 	if err == nil {
-		a = submit(session, m, e.only)
+		a = submit(session, m, e.only, p.receiver.Timeout)
+		_ = session.UpdateDeadline(quitWithin)
 		_ = session.Quit() // the reply to the message has decided
 	}
-	if a.Err != nil {
-		a.Err = p.withoutAddress(cmp.Or(ctx.Err(), a.Err))
+
+	switch {
+	case a.Err == nil, errors.Is(a.Err, errUnconfirmed):
+	case errors.Is(context.Cause(ctx), context.DeadlineExceeded): // the caller's limit, not the receiver's
+		a.Err = errors.New("timed out waiting for the mail server")
+	default:
+		a.Err = p.withoutAddress(cmp.Or(context.Cause(ctx), a.Err))
 	}
 	return a
 }
@@ -115,7 +133,7 @@ func (r Receiver) dial(ctx context.Context, hello string) (*smtp.Client, error) 
 		policy = mail.TLSMandatory
 	}
 	client, err := mail.NewClient(u.Hostname(), append(options, mail.WithDialContextFunc(connect), mail.WithHELO(hello),
-		mail.WithTLSPolicy(policy), mail.WithTLSConfig(secure), mail.WithTimeout(2*r.Timeout))...)
+		mail.WithTLSPolicy(policy), mail.WithTLSConfig(secure), mail.WithTimeout(r.Timeout))...)
 	if err != nil {
 		return nil, err
 	}
@@ -156,9 +174,14 @@ func helloName(hostname, publicURL, from string) string {
 
 var fullName = regexp.MustCompile(`^([A-Za-z0-9-]+\.)+[A-Za-z][A-Za-z0-9-]*$`)
 
+// errUnconfirmed means that the mail server may or may not deliver the email.
+var errUnconfirmed = errors.New("the email was sent, but the mail server didn't confirm it")
+
 // submit sends a message to the given recipients, or to all. Unlike the library's Send, it goes on if one is refused
 // or deferred, so that a colleague who has left or whose mailbox is full doesn't stop everybody's notifications.
-func submit(session *smtp.Client, m *mail.Msg, only []mailbox) Answer {
+func submit(session *smtp.Client, m *mail.Msg, only []mailbox, timeout time.Duration) Answer {
+	allow := func(wait time.Duration) { _ = session.UpdateDeadline(wait) } // if it fails, so does the next command
+	allow(timeout)
 	from, err := m.GetSender(false)
 	if err == nil {
 		err = session.Mail(from)
@@ -172,6 +195,7 @@ func submit(session *smtp.Client, m *mail.Msg, only []mailbox) Answer {
 	var deferred []mailbox
 	var last Answer
 	for _, to := range recipients {
+		allow(timeout)
 		if err := session.Rcpt(to); err != nil {
 			last = failure(fmt.Errorf("recipient %s: %w", to, err), refused)
 			switch {
@@ -193,15 +217,23 @@ func submit(session *smtp.Client, m *mail.Msg, only []mailbox) Answer {
 		}
 		return last
 	}
+
+	allow(timeout)
 	body, err := session.Data()
 	if err == nil {
 		_, err = m.WriteTo(body)
 	}
-	if err == nil {
-		err = body.Close()
-	}
 	if err != nil {
 		return failure(err, refused)
+	}
+
+	allow(confirmWithin)
+	if err := body.Close(); err != nil {
+		a := failure(err, refused)
+		if a.Err != nil {
+			a.Err = errUnconfirmed
+		}
+		return a
 	}
 	text := strings.Join(append([]string{"the mail server accepted the email"}, refusals...), "; ")
 	return Answer{Status: smtpOK, reply: &reply{text, taken, len(refusals) > 0, deferred}}
