@@ -2,12 +2,16 @@ package engine
 
 import (
 	"errors"
+	"io/fs"
 	"log/slog"
 	"os"
+	"path/filepath"
 
 	"github.com/syndtr/goleveldb/leveldb"
 	"github.com/syndtr/goleveldb/leveldb/opt"
 	"github.com/syndtr/goleveldb/leveldb/util"
+
+	"weir/topology/statefile"
 )
 
 // Local is a LevelDB database for a view that follows a topic without goka. Its owner chooses the keys, except for "a"
@@ -69,8 +73,37 @@ func (l *Local) Write(values map[string][]byte) error {
 	return l.db.Write(batch, nil)
 }
 
-// Sync makes the writes so far survive a crash.
-func (l *Local) Sync() error { return l.db.Put(firstKey, nil, &opt.WriteOptions{Sync: true}) }
+// Sync makes the writes so far survive a crash or a power cut.
+func (l *Local) Sync() error { return l.syncWith((*os.File).Sync) }
+
+// syncWith syncs all journals. LevelDB syncs only the current one: it closes a full journal without a sync, and moves
+// its rows to an SSTable in the background.
+func (l *Local) syncWith(sync func(*os.File) error) error {
+	if err := l.db.Put(firstKey, nil, &opt.WriteOptions{Sync: true}); err != nil { // also writes buffered journals
+		return err
+	}
+	entries, err := os.ReadDir(l.path)
+	if err != nil {
+		return err
+	}
+
+	for _, entry := range entries {
+		if filepath.Ext(entry.Name()) != ".log" {
+			continue
+		}
+		journal, err := os.OpenFile(filepath.Join(l.path, entry.Name()), os.O_WRONLY, 0)
+		if errors.Is(err, fs.ErrNotExist) { // LevelDB deletes a journal only after it has synced the SSTable
+			continue
+		}
+		if err != nil {
+			return err
+		}
+		if err := errors.Join(sync(journal), journal.Close()); err != nil {
+			return err
+		}
+	}
+	return statefile.SyncFolder(l.path)
+}
 
 // Scan visits the keys in [from, to) until visit returns false. The slices are valid only during the call.
 func (l *Local) Scan(from, to string, backward bool, visit func(key, value []byte) bool) error {
