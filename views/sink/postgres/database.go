@@ -54,7 +54,10 @@ func Target(d Database) (string, error) {
 func (d *Database) config() (*pgx.ConnConfig, error) {
 	c, err := pgx.ParseConfig(d.URL)
 	if err != nil {
-		return nil, fmt.Errorf("url: %w (example: postgres://weir@db.example.com/shop?sslmode=verify-full)", err)
+		return nil, fmt.Errorf("url: %w (example: postgres://weir@db.example.com/shop)", err)
+	}
+	if !d.choosesSSLMode() {
+		verifyRemoteHosts(&c.Config)
 	}
 	if d.PasswordFile != "" {
 		secret, err := client.ReadSecret("password_file", d.PasswordFile)
@@ -80,7 +83,7 @@ func (d *Database) connect(ctx context.Context) (*pgx.Conn, error) {
 	defer cancel()
 	conn, err := pgx.ConnectConfig(ctx, cfg)
 	if err != nil {
-		return nil, err
+		return nil, d.explainTLS(err)
 	}
 	if err := d.prepare(ctx, conn); err != nil {
 		return nil, errors.Join(err, conn.Close(ctx))
