@@ -71,6 +71,9 @@ func (e *Env) Scanner(adm *kadm.Client) *rows.Scanner {
 // EnsureTopics creates what is missing of the installation's topics, for groups that run. Each of them checks the
 // partition counts of its own topics and waits until they fit, see engine.
 func (e *Env) EnsureTopics(ctx context.Context, specs []client.TopicSpec) error {
+	if err := e.CheckReplication(ctx); err != nil {
+		return err
+	}
 	adm, err := e.admin()
 	if err != nil {
 		return err
@@ -116,6 +119,9 @@ func otherRetentions(
 
 // Ensure creates what is missing and checks the rest, partition counts included.
 func (e *Env) Ensure(ctx context.Context, specs []client.TopicSpec) error {
+	if err := e.CheckReplication(ctx); err != nil {
+		return err
+	}
 	adm, err := e.admin()
 	if err != nil {
 		return err
