@@ -46,7 +46,12 @@ func Restore(ctx context.Context, e *env.Env, file string, m *Manifest, isTrial 
 	case !e.IsGiven("kafka.brokers"):
 		return fmt.Errorf("%s is a backup of a cluster; pass the target cluster with --brokers", file)
 	}
-	err := withCluster(ctx, e, func(c *Cluster) error { return c.Restore(ctx, file, m.Cluster, isTrial) })
+	err := withCluster(ctx, e, func(c *Cluster) error {
+		if err := e.CheckReplication(ctx); err != nil {
+			return err
+		}
+		return c.Restore(ctx, file, m.Cluster, isTrial)
+	})
 	if err == nil {
 		e.Audit(ctx, access.Deed{Action: "restore", Detail: m.Describe()})
 	}
