@@ -10,6 +10,7 @@ x-weir: &weir
   pull_policy: never            # built by the process service
   environment: &settings
     WEIR_KAFKA_BROKERS: kafka:19092
+    WEIR_TOPICS_REPLICATION: "1" # accepts the risk of a single broker
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]

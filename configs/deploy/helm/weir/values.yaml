@@ -85,7 +85,7 @@ sink:
   user: weir-sink
   secret: ""
   serviceAccount: ""
-  url: postgres://weir@postgres/shop?sslmode=require
+  url: postgres://weir@postgres/shop
   passwordSecret: ""            # Secret with the key "password"
   resources:
     requests: {cpu: 100m, memory: 128Mi}
