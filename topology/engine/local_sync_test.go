@@ -18,7 +18,8 @@ func TestSyncCoversAJournalWhoseTableIsNotWrittenYet(t *testing.T) {
 			t.Fatal(err)
 		}
 		tables := &slowTables{Storage: folder}
-		db, err := openOn(files{tables, path, slog.New(slog.DiscardHandler)}, &opt.Options{WriteBuffer: 4 << 10}, thrifty)
+		log := slog.New(slog.DiscardHandler)
+		db, err := openOn(files{tables, path, log}, &opt.Options{WriteBuffer: 4 << 10}, thrifty)
 		if err != nil {
 			t.Fatal(err)
 		}

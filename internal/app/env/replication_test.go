@@ -1,24 +1,27 @@
 package env
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kfake"
-	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/configs"
 	"weir/topology"
 )
 
-func TestOnlyANewInstallationOnOneBrokerNeedsConsent(t *testing.T) {
+func TestOnlyANewInstallationOnOneRemoteBrokerNeedsConsent(t *testing.T) {
+	const remote = "0.0.0.0" // reaches the test's own broker, but isn't a loopback address
 	for name, c := range map[string]struct {
-		brokers int
-		topic   string
-		want    bool
+		host, topic          string
+		brokers, replication int
+		isRefused            bool
 	}{
-		"one broker":               {1, "orders", true},
-		"three brokers":            {3, "orders", false},
-		"an existing installation": {1, topology.DeadLetters, false},
+		"one broker":               {remote, "orders", 1, 0, true},
+		"with consent":             {remote, "orders", 1, 1, false},
+		"on this machine":          {"127.0.0.1", "orders", 1, 0, false},
+		"three brokers":            {remote, "orders", 3, 0, false},
+		"an existing installation": {remote, topology.DeadLetters, 1, 0, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			cluster, err := kfake.NewCluster(kfake.NumBrokers(c.brokers), kfake.SeedTopics(1, c.topic))
@@ -26,14 +29,13 @@ func TestOnlyANewInstallationOnOneBrokerNeedsConsent(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer cluster.Close()
-			cl, err := kgo.NewClient(kgo.SeedBrokers(cluster.ListenAddrs()...))
-			if err != nil {
-				t.Fatal(err)
-			}
-			defer cl.Close()
+			e := &Env{Loaded: new(configs.Loaded)}
+			e.Kafka.Brokers = []string{strings.Replace(cluster.ListenAddrs()[0], "127.0.0.1", c.host, 1)}
+			e.Topics.Replication = c.replication
 
-			if got, err := isNewOnOneBroker(t.Context(), cl, new(configs.Config).Names()); got != c.want || err != nil {
-				t.Errorf("got %t (%v), want %t", got, err, c.want)
+			err = e.CheckReplication(t.Context())
+			if (err != nil) != c.isRefused || err != nil && !strings.Contains(err.Error(), "topics.replication: 1") {
+				t.Errorf("got %v", err)
 			}
 		})
 	}
