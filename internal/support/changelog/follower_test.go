@@ -181,7 +181,7 @@ func TestARoundEndsAlthoughItsLastRecordsWereCompactedAway(t *testing.T) {
 	must(err)
 	defer cl.Close()
 	admin := kadm.NewClient(cl)
-	_, err = admin.CreateTopic(t.Context(), 1, 1, nil, "table")
+	_, err = admin.CreateTopic(t.Context(), 1, 1, map[string]*string{"cleanup.policy": new("compact")}, "table")
 	must(err)
 	must(cl.BeginTransaction())
 	must(cl.ProduceSync(t.Context(), kgo.KeyStringRecord("a", "1")).FirstErr())
@@ -197,6 +197,16 @@ func TestARoundEndsAlthoughItsLastRecordsWereCompactedAway(t *testing.T) {
 			response.Topics = append(response.Topics, kmsg.FetchResponseTopic{Topic: topic.Topic, TopicID: topic.TopicID,
 				Partitions: []kmsg.FetchResponseTopicPartition{empty}})
 		}
+		return response, nil, true
+	})
+	cluster.ControlKey(kmsg.ListOffsets.Int16(), func(r kmsg.Request) (kmsg.Response, error, bool) {
+		cluster.KeepControl()
+		if r.(*kmsg.ListOffsetsRequest).Topics[0].Partitions[0].Timestamp < 0 { // the start or the end
+			return nil, nil, false
+		}
+		response := r.ResponseKind().(*kmsg.ListOffsetsResponse)
+		response.Topics = []kmsg.ListOffsetsResponseTopic{{Topic: "table",
+			Partitions: []kmsg.ListOffsetsResponseTopicPartition{kmsg.NewListOffsetsResponseTopicPartition()}}}
 		return response, nil, true
 	})
 	m := &memory{list: func(ctx context.Context) ([]sink.Partition, error) {
