@@ -158,7 +158,7 @@ func TestBrowserKeepsAWallSignedIn(t *testing.T) {
 	}
 	tokens.Put(token)
 	var hoursAhead, connections atomic.Int64
-	auth, err := signin.New(signin.Config{Tokens: &tokens, Lifetime: time.Hour, SealTokens: true,
+	auth, err := signin.New(signin.Config{Tokens: &tokens, Lifetime: time.Hour,
 		Now: func() time.Time { return time.Now().Add(time.Duration(hoursAhead.Load()) * time.Hour) }})
 	if err != nil {
 		t.Fatal(err)

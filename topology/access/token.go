@@ -42,7 +42,7 @@ func NewToken(name string, role Role, by string, expires, now time.Time) (t Toke
 		return t, "", errors.New("the expiry time is in the past; choose a later time")
 	}
 	secret = secretPrefix + rand.Text()
-	return Token{ID: strings.ToLower(rand.Text()[:10]), Name: name, Role: role, Hash: hashOf(secret), By: by,
+	return Token{ID: strings.ToLower(rand.Text()[:10]), Name: name, Role: role, Hash: HashOf(secret), By: by,
 		Created: now.UTC().Truncate(time.Second), Expires: expires.UTC().Truncate(time.Second)}, secret, nil
 }
 
@@ -57,13 +57,14 @@ func checkName(name string) error {
 	return nil
 }
 
-func hashOf(secret string) string {
+// HashOf returns the hash under which a token's secret is stored.
+func HashOf(secret string) string {
 	sum := sha256.Sum256([]byte(secret))
 	return hex.EncodeToString(sum[:])
 }
 
-// identity returns the identity that the token grants, or an error if the token has expired.
-func (t *Token) identity(now time.Time) (Identity, error) {
+// Identity returns the identity that the token grants, or an error if the token has expired.
+func (t *Token) Identity(now time.Time) (Identity, error) {
 	if !t.Expires.IsZero() && !now.Before(t.Expires) {
 		return Identity{}, fmt.Errorf("the token %q expired on %s; ask an admin for a new one", t.Name, t.Expires.Format(time.DateOnly))
 	}
@@ -95,6 +96,6 @@ func ParseLine(line string) (t Token, err error) {
 		return t, fmt.Errorf("the secret for %q is shorter than %d characters; create one with: openssl rand -hex 32",
 			fields[0], minSecret)
 	}
-	t.Name, t.Hash = fields[0], hashOf(fields[2])
+	t.Name, t.Hash = fields[0], HashOf(fields[2])
 	return t, checkName(t.Name)
 }

@@ -56,14 +56,22 @@ func (s *Tokens) List() []Token {
 	return all
 }
 
-// Identify returns the identity that a secret grants.
-func (s *Tokens) Identify(secret string, now time.Time) (Identity, error) {
+// Find returns the token whose secret has the given hash, or ErrToken.
+func (s *Tokens) Find(hash string) (Token, error) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	id, ok := s.byHash[hashOf(secret)]
+	id, ok := s.byHash[hash]
 	if !ok {
-		return Identity{}, ErrToken
+		return Token{}, ErrToken
 	}
-	t := s.byID[id]
-	return t.identity(now)
+	return s.byID[id], nil
+}
+
+// Identify returns the identity that a secret grants.
+func (s *Tokens) Identify(secret string, now time.Time) (Identity, error) {
+	t, err := s.Find(HashOf(secret))
+	if err != nil {
+		return Identity{}, err
+	}
+	return t.Identity(now)
 }

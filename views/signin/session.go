@@ -71,7 +71,8 @@ func (c *cookies) seal(name string, value any) (string, error) {
 	return base64.RawURLEncoding.EncodeToString(c.box.Seal(nil, nil, plain, []byte(name))), nil
 }
 
-var errCookie = errors.New("the session is no longer valid; sign in again")
+var errCookie = errors.New("the session is no longer valid; sign in again, and if that doesn't last, " +
+	"give all view servers the same access.secret_file")
 
 func (c *cookies) open(name, text string, value any) error {
 	sealed, err := base64.RawURLEncoding.DecodeString(text)

@@ -4,11 +4,9 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
-	"encoding/base64"
 	"fmt"
 	"log/slog"
 	"net/http"
-	"strconv"
 	"strings"
 	"time"
 
@@ -26,12 +24,10 @@ type Config struct {
 	People   *access.People           // optional; tracks revoked sessions
 	// EndSessions, if set, publishes a revocation to the other servers.
 	EndSessions func(context.Context, access.Ending) error
-	// SealTokens encrypts API tokens in cookies. All servers then need the same Secret.
-	SealTokens bool
-	Secret     string       // encrypts sessions; defaults to the provider's secret, or else a random key
-	Secure     bool         // browsers reach the server over HTTPS
-	Base       string       // public path prefix, such as /weir; empty for the root
-	Logger     *slog.Logger // if nil, nothing is logged
+	Secret      string       // encrypts sessions; defaults to the provider's secret, or else a random key
+	Secure      bool         // browsers reach the server over HTTPS
+	Base        string       // public path prefix, such as /weir; empty for the root
+	Logger      *slog.Logger // if nil, nothing is logged
 	// Signed, if set, is called after each sign-in attempt at the provider, with the user or the error.
 	Signed func(*http.Request, access.Identity, error)
 	Now    func() time.Time // defaults to time.Now
@@ -74,7 +70,6 @@ func New(cfg Config) (*Service, error) {
 
 const (
 	sessionCookie = "weir"
-	byToken       = "t." // prefix of a cookie value that holds an API token
 	bySession     = "s." // prefix of a cookie value that holds an encrypted session
 
 	// longestCookie is the longest lifetime that browsers allow a cookie (RFC 6265bis).
@@ -89,8 +84,11 @@ type session struct {
 	Person string      `json:"person"` // the user's permanent id
 	ID     string      `json:"id"`
 	Began  time.Time   `json:"began"`
-	Used   time.Time   `json:"used"`            // approximate time of last use
-	Token  string      `json:"token,omitempty"` // set if the user signed in with an API token
+	Used   time.Time   `json:"used"` // approximate time of last use
+	// TokenHash is set if the user signed in with an API token. Earlier versions stored the token itself under the
+	// same name, without IsHashed. They refuse a hash there, but would take a session without it for the provider's.
+	TokenHash string `json:"token,omitempty"`
+	IsHashed  bool   `json:"hashed,omitempty"`
 }
 
 func (sess *session) identity() access.Identity {
@@ -136,19 +134,17 @@ func (s *Service) identify(c credentials) (access.Identity, error) {
 	if sess == nil {
 		return access.Identity{}, err
 	}
-	if sess.Token == "" {
+	if sess.TokenHash == "" {
 		return sess.identity(), nil
 	}
-	who, err := s.IdentifyToken(sess.Token)
+	who, err := s.identifyHash(sess.TokenHash)
 	if err == nil {
 		err = s.People.Check(tokenHolder(who.Name), sess.ID, sess.Began)
 	}
 	if err != nil {
 		return access.Identity{}, err
 	}
-	if who.Session = sess.ID; !sess.Ends.IsZero() {
-		who.Ends = sess.Ends
-	}
+	who.Session, who.Ends = sess.ID, sess.Ends
 	return who, nil
 }
 
@@ -157,24 +153,15 @@ func tokenHolder(name string) string { return "token:" + name }
 
 // sessionIn returns the session in a cookie's value, or nil if there is none or it isn't valid.
 func (s *Service) sessionIn(cookie string) (*session, error) {
-	if text, ok := strings.CutPrefix(cookie, bySession); ok {
-		sess, err := s.session(text)
-		if err != nil {
-			return nil, err
-		}
-		return &sess, nil
-	}
-	text, ok := strings.CutPrefix(cookie, byToken)
+	text, ok := strings.CutPrefix(cookie, bySession)
 	if !ok {
 		return nil, nil
 	}
-	parts := append(strings.Split(text, "."), "", "0") // earlier versions wrote only the token
-	token, err := base64.RawURLEncoding.DecodeString(parts[0])
-	began, invalid := strconv.ParseInt(parts[2], 10, 64)
-	if err != nil || invalid != nil || len(token) == 0 {
-		return nil, errCookie
+	sess, err := s.session(text)
+	if err != nil {
+		return nil, err
 	}
-	return &session{Token: string(token), ID: parts[1], Began: time.Unix(0, began)}, nil
+	return &sess, nil
 }
 
 // session decrypts a session cookie, and returns an error if the session has expired or was revoked.
@@ -182,14 +169,16 @@ func (s *Service) session(text string) (sess session, err error) {
 	if err := s.cookies.open(sessionCookie, text, &sess); err != nil {
 		return sess, err
 	}
+	if sess.TokenHash != "" && !sess.IsHashed {
+		sess.TokenHash, sess.IsHashed = access.HashOf(sess.TokenHash), true
+	}
+
 	switch now := s.Now(); {
 	case !now.Before(sess.Ends):
 		return sess, fmt.Errorf("the session for %s has expired; sign in again", sess.Name)
-	case s.Idle > 0 && !sess.Used.IsZero() && sess.Token == "" && now.Sub(sess.Used) > s.Idle:
+	case s.Idle > 0 && !sess.Used.IsZero() && sess.TokenHash == "" && now.Sub(sess.Used) > s.Idle:
 		return sess, fmt.Errorf("the session for %s was idle for more than %s; sign in again", sess.Name,
 			window.FormatSpan(s.Idle))
-	case sess.ID == "": // created by an older version, which couldn't revoke sessions
-		return sess, nil
 	}
 	return sess, s.People.Check(sess.Person, sess.ID, sess.Began)
 }
@@ -201,7 +190,7 @@ func (s *Service) Renew(r *http.Request) *http.Cookie {
 		return nil
 	}
 	sess, err := s.session(text)
-	if now := s.Now(); err != nil || sess.Token != "" || now.Sub(sess.Used) < s.Idle/4 {
+	if now := s.Now(); err != nil || sess.TokenHash != "" || now.Sub(sess.Used) < s.Idle/4 {
 		return nil
 	}
 	sess.Used = s.Now().UTC()
@@ -221,11 +210,16 @@ func (s *Service) cookieOf(sess *session) (*http.Cookie, error) {
 // IdentifyToken returns the identity that an API token grants. It checks the stored tokens first, and then the token
 // file.
 func (s *Service) IdentifyToken(token string) (access.Identity, error) {
-	who, err := s.Tokens.Identify(token, s.Now())
+	return s.identifyHash(access.HashOf(token))
+}
+
+// identifyHash is like IdentifyToken, for the hash of a token.
+func (s *Service) identifyHash(hash string) (access.Identity, error) {
+	who, err := s.identifyStored(hash)
 	if err == nil || s.Lines == nil {
 		return who, err
 	}
-	fromFile, problem := s.identifyFromFile(token)
+	fromFile, problem := s.identifyFromFile(hash)
 	if problem != nil {
 		s.Logger.Error("cannot read access.tokens_file; refusing its tokens", "error", problem)
 	}
@@ -235,8 +229,17 @@ func (s *Service) IdentifyToken(token string) (access.Identity, error) {
 	return who, err
 }
 
-// identifyFromFile looks a token up in the token file. It returns an error only if the file is unreadable or invalid.
-func (s *Service) identifyFromFile(token string) (access.Identity, error) {
+// identifyStored looks a hash up among the tokens in Kafka.
+func (s *Service) identifyStored(hash string) (access.Identity, error) {
+	t, err := s.Tokens.Find(hash)
+	if err != nil {
+		return access.Identity{}, err
+	}
+	return t.Identity(s.Now())
+}
+
+// identifyFromFile looks a hash up in the token file. It returns an error only if the file is unreadable or invalid.
+func (s *Service) identifyFromFile(hash string) (access.Identity, error) {
 	if s.Lines == nil {
 		return access.Identity{}, nil
 	}
@@ -253,15 +256,15 @@ func (s *Service) identifyFromFile(token string) (access.Identity, error) {
 		t.ID = fmt.Sprint(i)
 		file.Put(t)
 	}
-	who, err := file.Identify(token, s.Now())
+	t, err := file.Find(hash)
 	if err != nil { // an unknown token doesn't make the file invalid
 		return access.Identity{}, nil
 	}
-	return who, nil
+	return t.Identity(s.Now())
 }
 
-// Begin signs a browser in with an API token and returns the cookie to set. The cookie contains the token, so revoking
-// the token ends the session.
+// Begin signs a browser in with an API token and returns the cookie to set. The session has only the token's hash,
+// so revoking the token ends it, but not even the server's secret turns the cookie back into the token.
 func (s *Service) Begin(token string) (access.Identity, *http.Cookie, error) {
 	who, err := s.IdentifyToken(token)
 	if err == nil {
@@ -270,7 +273,7 @@ func (s *Service) Begin(token string) (access.Identity, *http.Cookie, error) {
 	if err != nil {
 		return who, nil, err
 	}
-	cookie, err := s.tokenCookie(who, &session{Token: token}, s.Lifetime)
+	cookie, err := s.tokenCookie(who, &session{TokenHash: access.HashOf(token), IsHashed: true}, s.Lifetime)
 	return who, cookie, err
 }
 
@@ -284,12 +287,8 @@ func (s *Service) tokenCookie(who access.Identity, sess *session, lifetime time.
 	if sess.ID == "" {
 		sess.ID, sess.Began = rand.Text(), now
 	}
-	if sess.Name, sess.Role, sess.Ends = who.Name, who.Role, now.Add(lifetime); s.SealTokens {
-		return s.cookieOf(sess)
-	}
-	value := fmt.Sprintf("%s%s.%s.%d", byToken, base64.RawURLEncoding.EncodeToString([]byte(sess.Token)), sess.ID,
-		sess.Began.UnixNano())
-	return s.cookies.cookie(sessionCookie, value, lifetime), nil
+	sess.Name, sess.Role, sess.Ends = who.Name, who.Role, now.Add(lifetime)
+	return s.cookieOf(sess)
 }
 
 // KeepForWall returns a cookie with which the request's session lasts as long as its token, and when that ends. It
@@ -298,10 +297,10 @@ func (s *Service) tokenCookie(who access.Identity, sess *session, lifetime time.
 func (s *Service) KeepForWall(r *http.Request) (*http.Cookie, time.Time, error) {
 	c := credentials{cookie: s.credentialsOf(r).cookie}
 	sess, _ := s.sessionIn(c.cookie) // identify reports the same error
-	if who, err := s.identify(c); err != nil || sess == nil || sess.Token == "" || who.Role != access.Viewer {
+	if who, err := s.identify(c); err != nil || sess == nil || sess.TokenHash == "" || who.Role != access.Viewer {
 		return nil, time.Time{}, nil
 	}
-	who, err := s.IdentifyToken(sess.Token)
+	who, err := s.identifyHash(sess.TokenHash)
 	if err != nil {
 		return nil, time.Time{}, nil
 	}

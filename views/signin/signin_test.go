@@ -346,8 +346,7 @@ func TestSealedCookiesDoNotExposeTheToken(t *testing.T) {
 		t.Fatal(err)
 	}
 	tokens.Put(token)
-	s, err := signin.New(signin.Config{Tokens: &tokens, Lifetime: time.Hour, Secret: "shared by all servers",
-		SealTokens: true})
+	s, err := signin.New(signin.Config{Tokens: &tokens, Lifetime: time.Hour, Secret: "shared by all servers"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -385,57 +384,54 @@ func TestSealedCookiesDoNotExposeTheToken(t *testing.T) {
 
 func TestTokenSessionsLastOnAWallAndEndWhenSignedOut(t *testing.T) {
 	const day = 24 * time.Hour
-	for _, isSealed := range []bool{true, false} {
-		var tokens access.Tokens
-		now := time.Now()
-		s, err := signin.New(signin.Config{Tokens: &tokens, Lifetime: time.Hour, SealTokens: isSealed,
-			Now: func() time.Time { return now }})
-		if err != nil {
-			t.Fatal(err)
+	var tokens access.Tokens
+	now := time.Now()
+	s, err := signin.New(signin.Config{Tokens: &tokens, Lifetime: time.Hour, Now: func() time.Time { return now }})
+	if err != nil {
+		t.Fatal(err)
+	}
+	with := func(cookie *http.Cookie) *http.Request {
+		r := httptest.NewRequest(http.MethodGet, "/", nil)
+		r.AddCookie(cookie)
+		return r
+	}
+	begin := func(role access.Role) *http.Request {
+		token, secret, err := access.NewToken(role.String(), role, "ann", now.Add(90*day), now)
+		tokens.Put(token)
+		_, cookie, refusal := s.Begin(secret)
+		if err != nil || refusal != nil || cookie.MaxAge != 3600 {
+			t.Fatal(cookie, err, refusal)
 		}
-		with := func(cookie *http.Cookie) *http.Request {
-			r := httptest.NewRequest(http.MethodGet, "/", nil)
-			r.AddCookie(cookie)
-			return r
+		return with(cookie)
+	}
+	isValid := func(r *http.Request) bool { _, err := s.Identify(r); return err == nil }
+	signOut := func(r *http.Request, everywhere bool) {
+		who, _ := s.Identify(r) // the checks below fail if it isn't valid
+		if e := s.EndingOf(who, everywhere); s.End(t.Context(), e) != nil || e.Until.Before(now.Add(90*day)) {
+			t.Errorf("the revocation ends before a wall's cookie: %+v", e)
 		}
-		begin := func(role access.Role) *http.Request {
-			token, secret, err := access.NewToken(role.String(), role, "ann", now.Add(90*day), now)
-			tokens.Put(token)
-			_, cookie, refusal := s.Begin(secret)
-			if err != nil || refusal != nil || cookie.MaxAge != 3600 {
-				t.Fatal(cookie, err, refusal)
-			}
-			return with(cookie)
-		}
-		isValid := func(r *http.Request) bool { _, err := s.Identify(r); return err == nil }
-		signOut := func(r *http.Request, everywhere bool) {
-			who, _ := s.Identify(r) // the checks below fail if it isn't valid
-			if e := s.EndingOf(who, everywhere); s.End(t.Context(), e) != nil || e.Until.Before(now.Add(90*day)) {
-				t.Errorf("the revocation ends before a wall's cookie: %+v", e)
-			}
-		}
+	}
 
-		laptop, phone, tablet := begin(access.Analyst), begin(access.Analyst), begin(access.Analyst)
-		desk := begin(access.Viewer)
-		if cookie, _, _ := s.KeepForWall(laptop); cookie != nil {
-			t.Error("an analyst's session was extended")
-		}
-		if signOut(laptop, false); isValid(laptop) || !isValid(phone) {
-			t.Errorf("sealed %t: signing out must end exactly one session", isSealed)
-		}
-		if signOut(phone, true); isValid(tablet) || !isValid(desk) {
-			t.Errorf("sealed %t: signing out everywhere must end exactly one person's sessions", isSealed)
-		}
+	laptop, phone, tablet := begin(access.Analyst), begin(access.Analyst), begin(access.Analyst)
+	desk := begin(access.Viewer)
+	if cookie, _, _ := s.KeepForWall(laptop); cookie != nil {
+		t.Error("an analyst's session was extended")
+	}
+	if signOut(laptop, false); isValid(laptop) || !isValid(phone) {
+		t.Error("signing out must end exactly one session")
+	}
+	if signOut(phone, true); isValid(tablet) || !isValid(desk) {
+		t.Error("signing out everywhere must end exactly one person's sessions")
+	}
 
-		cookie, _, err := s.KeepForWall(begin(access.Viewer))
-		if err != nil || cookie == nil || time.Duration(cookie.MaxAge)*time.Second < 90*day-time.Second {
-			t.Fatalf("the wall's cookie: %v, %v", cookie, err)
-		}
-		if now = now.Add(89 * day); !isValid(with(cookie)) || isSealed && isValid(desk) {
-			t.Errorf("sealed %t: only the wall must still be signed in", isSealed)
-		}
-		if now = now.Add(2 * day); isValid(with(cookie)) {
-			t.Errorf("sealed %t: the wall outlives its token", isSealed)
-		}
+	cookie, _, err := s.KeepForWall(begin(access.Viewer))
+	if err != nil || cookie == nil || time.Duration(cookie.MaxAge)*time.Second < 90*day-time.Second {
+		t.Fatalf("the wall's cookie: %v, %v", cookie, err)
+	}
+	if now = now.Add(89 * day); !isValid(with(cookie)) || isValid(desk) {
+		t.Error("only the wall must still be signed in")
+	}
+	if now = now.Add(2 * day); isValid(with(cookie)) {
+		t.Error("the wall outlives its token")
 	}
 }

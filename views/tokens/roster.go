@@ -4,11 +4,14 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"maps"
 	"strings"
+	"sync"
 	"time"
 
 	"weir/topology/access"
 	"weir/topology/compacted"
+	"weir/topology/retry"
 )
 
 // Roster holds the users who signed in at the identity provider and the revoked sessions. They share the tokens' topic,
@@ -16,6 +19,9 @@ import (
 type Roster struct {
 	access.People
 	topic *compacted.Replica
+
+	mu       sync.Mutex
+	unstored map[string]bool // the ids of revocations that Kafka didn't take
 }
 
 var _ PeopleBook = (*Roster)(nil)
@@ -56,15 +62,59 @@ func (r *Roster) apply(key string, value []byte) (isApplied bool, err error) {
 	return ok, err
 }
 
-// End implements PeopleBook. This server rejects the sessions even if the write to Kafka fails.
+// End implements PeopleBook. This server rejects the sessions even if the write to Kafka fails, and StoreLate retries.
 func (r *Roster) End(ctx context.Context, e access.Ending) error {
 	if !r.People.End(e) {
 		return nil
 	}
+	return r.store(ctx, e)
+}
+
+// store writes a revocation, and remembers whether that has to be retried.
+func (r *Roster) store(ctx context.Context, e access.Ending) error {
+	prefix := signOutKey
 	if e.IsRemoval() {
-		return r.topic.WriteJSON(ctx, endingKey+e.Of, e)
+		prefix = endingKey
 	}
-	return r.topic.WriteJSON(ctx, signOutKey+e.Of, e)
+	err := r.topic.WriteJSON(ctx, prefix+e.Of, e)
+
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.unstored == nil {
+		r.unstored = map[string]bool{}
+	}
+	if err != nil {
+		r.unstored[e.Of] = true
+	} else {
+		delete(r.unstored, e.Of)
+	}
+	return err
+}
+
+// storeAgainEvery is the pause between attempts to store a revocation.
+const storeAgainEvery = 2 * time.Second
+
+// StoreLate stores the revocations that were made while Kafka was down, until ctx ends. Without that, a copy of the
+// cookie would stay valid on other servers, and on this one after a restart.
+func (r *Roster) StoreLate(ctx context.Context) error {
+	for retry.Pause(ctx, storeAgainEvery) {
+		r.mu.Lock()
+		unstored := maps.Clone(r.unstored)
+		r.mu.Unlock()
+		if len(unstored) == 0 {
+			continue
+		}
+
+		for _, e := range r.Endings() {
+			if !unstored[e.Of] {
+				continue
+			}
+			if err := r.store(ctx, e); err != nil { // whoever called End has logged the cause
+				break
+			}
+		}
+	}
+	return nil
 }
 
 // Restore implements PeopleBook.

@@ -113,7 +113,7 @@ func (s *Routes) endSession(ctx context.Context, in *endSessionInput) (*sessionO
 	who := access.From(ctx)
 	if (who.Session != "" || in.Everywhere && who.SignedIn()) && s.People != nil {
 		if err := s.People.End(ctx, s.SignIn.EndingOf(who, in.Everywhere)); err != nil {
-			s.Logger.Warn("cannot publish session revocation to other servers", "name", who.Name, "error", err)
+			s.Logger.Warn("cannot publish session revocation to other servers; retrying", "name", who.Name, "error", err)
 			if in.Everywhere {
 				return nil, s.peopleProblem(err)
 			}

@@ -42,7 +42,11 @@ func (c *Server) openAccess() (err error) {
 // Access returns the feature with sessions, tokens, people and the audit log.
 func Access(c *Server) route.Feature {
 	log := &audit.Routes{Server: c.Routes, Auditor: c.Auditor}
-	return Join("access", []route.Feature{c.Sessions.Feature(), log.Feature()})
+	var tasks []route.Task
+	if c.Tokens != nil {
+		tasks = append(tasks, route.Task{Name: "sign-outs", Run: c.Tokens.People.StoreLate})
+	}
+	return Join("access", []route.Feature{c.Sessions.Feature(), log.Feature()}, tasks...)
 }
 
 // newAuditor returns the auditor that records who viewed or changed what, or nil if sign-in is off.
@@ -82,8 +86,6 @@ func newSignIn(cfg *configs.Config, deps Deps, auditor *audit.Auditor) (*signin.
 	if c.Secret, err = OwnSecret(cfg, deps.Logger); err != nil {
 		return nil, err
 	}
-	// Only seal tokens with a shared secret, so that other view servers can unseal them.
-	c.SealTokens = a.SecretFile+a.ClientSecretFile != ""
 	if a.Issuer != "" {
 		secret, err := clientSecret(a)
 		if err != nil {
