@@ -23,6 +23,7 @@ import (
 	"weir/internal/dev/testkit/tier"
 	"weir/topology"
 	"weir/views/api"
+	"weir/views/tokens"
 )
 
 // mustSucceed runs weir, fails the test on a nonzero exit code, and returns the trimmed output.
@@ -111,7 +112,7 @@ func checkSameDefinitions(t *testing.T, original, restored *kgo.Client) {
 		want, got := readTable(t, original, topic), readTable(t, restored, topic)
 		for _, rows := range []map[string][]byte{want, got} { // these notes can be written after the backup
 			maps.DeleteFunc(rows, func(key string, _ []byte) bool {
-				return strings.HasPrefix(key, "tables/") || key == env.TrialKey
+				return strings.HasPrefix(key, "tables/") || key == env.TrialKey || key == tokens.RestorationKey
 			})
 		}
 		if len(want) == 0 || fmt.Sprint(want) != fmt.Sprint(got) {
@@ -166,6 +167,7 @@ func TestBackupOfUpUnderLoadResumesExactly(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	mustSucceed(t, "restore", "--confirm", "--data", elsewhere)
 	restored := startUp(t, still+signIn, "--partitions", "3", "--data", elsewhere)
 	restoredClient := dial(t, restored.kafka)
 	saved := map[string]bool{}
@@ -281,6 +283,7 @@ func TestBackupOfClusterResumesExactly(t *testing.T) {
 	mustSucceed(t, "restore", file, "--config", otherFile, "--trial")
 	mustFail(t, "restored as a trial", "sink", "parquet", t.TempDir(), "--config", otherFile)
 	mustSucceed(t, "topics", "--ensure", "--config", otherFile)
+	mustSucceed(t, "restore", "--confirm", "--config", otherFile)
 	checkSameDefinitions(t, cl, dial(t, other))
 	sendKeyed(t, dial(t, other), append(slices.Clone(tested), lines...))
 	check(otherConfig, true)
@@ -300,5 +303,6 @@ func TestBackupOfClusterResumesExactly(t *testing.T) {
 		t.Fatal(err)
 	}
 	mustSucceed(t, "restore", file, "--config", configFile)
+	mustSucceed(t, "restore", "--confirm", "--config", configFile)
 	check(config, false)
 }

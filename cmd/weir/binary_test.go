@@ -342,8 +342,8 @@ func TestEveryFlagIsAKeyOfTheFileAndAVariable(t *testing.T) {
 			if name == "health" && f == "ready" {
 				continue // it chooses the question
 			}
-			if name == "restore" && f == "check" {
-				continue // as a setting, it would turn every later restore into a check
+			if name == "restore" && (f == "check" || f == "confirm") {
+				continue // as a setting, it would turn every later restore into a check or a confirmation
 			}
 			if f == "trial" || f == "end-trial" {
 				continue // a copy runs with the original's settings, so these must not decide whether it is a trial

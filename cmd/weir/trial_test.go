@@ -37,6 +37,7 @@ func TestARepairedAndRestoredShopKeepsItsKeyAndSignInAndStaysATrial(t *testing.T
 	}
 	mustSucceed(t, "backup", file, "--data", data)
 	mustSucceed(t, "restore", file, "--data", copied, "--trial")
+	mustSucceed(t, "restore", "--confirm", "--data", copied)
 	wantOutput(t, weir(t, invocation{args: []string{"import", "--data", copied, "--listen", "127.0.0.1:0",
 		"--kafka-listen", "127.0.0.1:0", "--currency", "EUR", writeFile(t, "sales.csv", lineExport)}}), 0, "42.75 EUR")
 

@@ -53,6 +53,8 @@ type People struct {
 	mu      sync.RWMutex
 	persons map[string]Person
 	endings map[string]Ending
+
+	restoration Restoration
 }
 
 // PutPerson adds or replaces a user.
@@ -108,7 +110,8 @@ func (e *Ending) isOutdated(now time.Time) bool { return !e.IsRemoval() && now.A
 // Clear deletes all users and revocations.
 func (s *People) Clear() { s.mu.Lock(); defer s.mu.Unlock(); s.persons, s.endings = nil, nil }
 
-// Check returns ErrRemoved if the user was removed, or ErrSignedOut if the session was revoked.
+// Check returns ErrRemoved if the user was removed, or ErrSignedOut if the session was revoked or is from
+// before a restore.
 func (s *People) Check(person, session string, began time.Time) error {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
@@ -117,7 +120,7 @@ func (s *People) Check(person, session string, began time.Time) error {
 	switch {
 	case ended && e.IsRemoval():
 		return ErrRemoved
-	case ownEnded && !began.After(own.At), ended && !began.After(e.At):
+	case ownEnded && !began.After(own.At), ended && !began.After(e.At), began.Before(s.restoration.At):
 		return ErrSignedOut
 	}
 	return nil

@@ -183,6 +183,10 @@ func (s *Service) Callback(w http.ResponseWriter, r *http.Request) {
 		s.fail(w, r, "removed", fmt.Errorf("%s: %w", sess.Name, err))
 		return
 	}
+	if s.People.Restoration().IsPending() { // this person may have been removed since the backup
+		s.fail(w, r, "restored", fmt.Errorf("%s: %w", sess.Name, access.ErrRestored))
+		return
+	}
 	cookie, err = s.cookieOf(&sess)
 	if err != nil {
 		s.fail(w, r, "failed", err)

@@ -179,6 +179,8 @@ func (s *Service) session(text string) (sess session, err error) {
 	case s.Idle > 0 && !sess.Used.IsZero() && sess.TokenHash == "" && now.Sub(sess.Used) > s.Idle:
 		return sess, fmt.Errorf("the session for %s was idle for more than %s; sign in again", sess.Name,
 			window.FormatSpan(s.Idle))
+	case sess.TokenHash == "" && s.People.Restoration().IsPending():
+		return sess, access.ErrRestored
 	}
 	return sess, s.People.Check(sess.Person, sess.ID, sess.Began)
 }
@@ -234,6 +236,9 @@ func (s *Service) identifyStored(hash string) (access.Identity, error) {
 	t, err := s.Tokens.Find(hash)
 	if err != nil {
 		return access.Identity{}, err
+	}
+	if s.People.Restoration().Suspends(t) {
+		return access.Identity{}, access.ErrRestored
 	}
 	return t.Identity(s.Now())
 }

@@ -98,6 +98,27 @@ func (d *testServer) visit(t *testing.T, path string) (at *url.URL, who string) 
 	return resp.Request.URL, resp.Header.Get("Who")
 }
 
+func TestNobodySignsInAtTheProviderUntilARestoreIsConfirmed(t *testing.T) {
+	d := open(t)
+	d.visit(t, signin.StartPath)
+	restored := access.NewRestoration(time.Now(), time.Now())
+	d.people.PutRestoration(restored)
+	d.later.Store(2)
+
+	if at, who := d.visit(t, signin.StartPath); at.Query().Get("problem") != "restored" || who != "anyone" {
+		t.Errorf("before the confirmation: at %s as %q", at, who)
+	}
+
+	restored.ConfirmedBy = "ops"
+	d.people.PutRestoration(restored)
+	if d.isSignedIn(t) {
+		t.Error("a session from before the restore is valid again")
+	}
+	if _, who := d.visit(t, signin.StartPath); who != "ann analyst" {
+		t.Errorf("after the confirmation: %q", who)
+	}
+}
+
 func TestSignInAtTheProvider(t *testing.T) {
 	d := open(t)
 	if _, who := d.visit(t, "/"); who != "anyone" {

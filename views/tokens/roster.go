@@ -34,8 +34,11 @@ const (
 	signOutKey = "signed-out:"
 )
 
-// apply applies a record about a user or session. It returns false for any other record.
+// apply applies a record about a user, a session or a restore. It returns false for any other record.
 func (r *Roster) apply(key string, value []byte) (isApplied bool, err error) {
+	if key == RestorationKey {
+		return true, r.applyRestoration(value)
+	}
 	if id, ok := strings.CutPrefix(key, personKey); ok {
 		var p access.Person
 		if value == nil {

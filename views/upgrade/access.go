@@ -17,6 +17,12 @@ func (p *Pair) access(ctx context.Context, out *Handover) error {
 			return err
 		}
 	}
+	// This comes before the tokens, which it may suspend.
+	if restored := old.People.Restoration(); restored.At.After(next.People.Restoration().At) {
+		if err := next.People.StoreRestoration(ctx, restored); err != nil {
+			return err
+		}
+	}
 	from := p.Old.Names.In("")
 	last, known := next.CopiedAt(from), map[string]bool{}
 	for _, t := range next.List() {

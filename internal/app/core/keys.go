@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"crypto/rand"
+	"crypto/sha256"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -17,9 +18,9 @@ import (
 	"weir/topology/statefile"
 )
 
-// keyFileName is the name of a view server's own keys, at the top of its data folder. Earlier versions read the file in
+// KeyFileName is the name of a view server's own keys, at the top of its data folder. Earlier versions read the file in
 // the views folder, so a copy stays there for a downgrade.
-const keyFileName = "access-secret.json"
+const KeyFileName = "access-secret.json"
 
 // keyFile is the content of that file.
 type keyFile struct {
@@ -36,6 +37,25 @@ func (f *keyFile) remember(secret string) {
 	}
 }
 
+// KeyIDs returns the ids of the keys in a key file. A missing file has none.
+func KeyIDs(file string) (ids []string, err error) {
+	var kept keyFile
+	if _, err := statefile.ReadJSON(file, &kept); err != nil {
+		return nil, err
+	}
+
+	if kept.Secret != "" {
+		kept.remember(kept.Secret)
+	}
+	for _, key := range kept.Earlier {
+		ids = append(ids, idOf(key))
+	}
+	return ids, nil
+}
+
+// idOf returns a name by which a key can be recognized, but not derived.
+func idOf(key []byte) string { return fmt.Sprintf("%.8x", sha256.Sum256(key)) }
+
 // Keys is what a view server encrypts with.
 type Keys struct {
 	Secret  string   // for sessions, masks and stored secrets
@@ -43,10 +63,13 @@ type Keys struct {
 	File    string   // where Secret is kept, if the server generated it
 }
 
+// ID is the same on all view servers that have the same secret, and doesn't reveal it.
+func (k Keys) ID() string { return idOf(settings.KeyOf(k.Secret)) }
+
 // OpenKeys returns a view server's keys, and updates their files in the data folder. It prefers a secret that all view
 // servers share, and otherwise generates one. Anyone who can read the folder can already see the unmasked data.
 func OpenKeys(cfg *configs.Config, log *slog.Logger) (keys Keys, err error) {
-	file, oldFile := filepath.Join(cfg.DataDir, keyFileName), filepath.Join(cfg.ViewsDir(), keyFileName)
+	file, oldFile := filepath.Join(cfg.DataDir, KeyFileName), filepath.Join(cfg.ViewsDir(), KeyFileName)
 	var kept, old keyFile
 	exists, err := statefile.ReadJSON(file, &kept)
 	if err != nil {
@@ -110,7 +133,7 @@ func (f *keyFile) save(file string) error {
 	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
 		return err
 	}
-	tmp, err := os.CreateTemp(filepath.Dir(file), keyFileName+".*.tmp")
+	tmp, err := os.CreateTemp(filepath.Dir(file), KeyFileName+".*.tmp")
 	if err != nil {
 		return err
 	}

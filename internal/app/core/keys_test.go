@@ -26,7 +26,7 @@ func TestKeysOutliveRepairsDowngradesAndNewClientSecrets(t *testing.T) {
 		must(os.WriteFile(file, []byte(content), 0o600))
 		return file
 	}
-	file, oldFile := filepath.Join(cfg.DataDir, keyFileName), filepath.Join(cfg.ViewsDir(), keyFileName)
+	file, oldFile := filepath.Join(cfg.DataDir, KeyFileName), filepath.Join(cfg.ViewsDir(), KeyFileName)
 	start := func(after, secret string, earlier ...string) {
 		t.Helper()
 		keys, err := OpenKeys(cfg, slog.New(slog.DiscardHandler))

@@ -7,6 +7,7 @@
 //	health.go     the status, faults, and the fitness to lead
 //	signin.go     sign-in, the audit log and masks
 //	keys.go       the key to sessions, masks and stored secrets
+//	sharedkey.go  refuses a server whose key the others lack
 //	catalogue.go  compiles the metrics
 //	books.go      opens the books of monitors and panels
 package core
@@ -61,6 +62,8 @@ type Server struct {
 	Auditor        *audit.Auditor // nil without sign-in
 	// LiveStats collects the statistics of live push apart, so that the status need not gather everything for them.
 	LiveStats *prometheus.Registry
+
+	accessBook *tokens.Book // Tokens, or without sign-in one that only shows a restore
 
 	tasks  *supervisor.Supervisor
 	copies *engine.Copies

@@ -26,8 +26,11 @@ func (c *Server) openAccess() (err error) {
 		return fmt.Errorf("serve.events_token_file: %w", err)
 	}
 	c.Sessions = &tokens.Routes{Server: routes, Invitation: c.Invitation, Exposed: cfg.IsExposed(), Trial: cfg.IsTrial}
+	c.accessBook = c.Tokens
 	if c.Tokens != nil {
 		c.Sessions.Tokens, c.Sessions.People = c.Tokens, &c.Tokens.People
+	} else {
+		c.accessBook = tokens.Open(cfg.Kafka, cfg.TokensTopic(), c.Logger)
 	}
 	if c.Auditor = newAuditor(c.Deps); c.Auditor != nil {
 		routes.Audit = c.Auditor
@@ -42,11 +45,11 @@ func (c *Server) openAccess() (err error) {
 // Access returns the feature with sessions, tokens, people and the audit log.
 func Access(c *Server) route.Feature {
 	log := &audit.Routes{Server: c.Routes, Auditor: c.Auditor}
-	var tasks []route.Task
+	task := route.Task{Name: "restore check", Run: c.accessBook.WatchRestoration}
 	if c.Tokens != nil {
-		tasks = append(tasks, route.Task{Name: "sign-outs", Run: c.Tokens.People.StoreLate})
+		task = route.Task{Name: "sign-outs", Run: c.Tokens.People.StoreLate}
 	}
-	return Join("access", []route.Feature{c.Sessions.Feature(), log.Feature()}, tasks...)
+	return Join("access", []route.Feature{c.Sessions.Feature(), log.Feature()}, task)
 }
 
 // newAuditor returns the auditor that records who viewed or changed what, or nil if sign-in is off.

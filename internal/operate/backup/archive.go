@@ -28,6 +28,7 @@ type Manifest struct {
 	Version string    `json:"version"` // version of weir that wrote the archive
 	Created time.Time `json:"created"`
 	Cluster *Origin   `json:"cluster,omitempty"` // nil for a backup of weir up's data folder
+	Key     *Key      `json:"key,omitempty"`     // nil if the folder had none, or an earlier version saved it too
 }
 
 // addFile is the callback for one archive entry, both when writing and when reading.

@@ -12,6 +12,7 @@ import (
 	"weir/topology/access"
 	"weir/topology/broker"
 	"weir/topology/client"
+	"weir/topology/retry"
 )
 
 // Save writes a backup to a new file: of the cluster if the settings name one, and otherwise of the folder of weir up.
@@ -38,11 +39,15 @@ func Save(ctx context.Context, e *env.Env, network broker.Network, file string) 
 
 // Restore restores a verified backup to the data folder or to the cluster, depending on where it came from.
 func Restore(ctx context.Context, e *env.Env, file string, m *Manifest, isTrial bool) error {
+	restored := access.NewRestoration(m.Created, time.Now())
+	// Tokens are dated in whole seconds, and one that is created right after the restore must count as new.
+	defer func() { retry.Pause(ctx, min(time.Until(restored.At), time.Second)) }()
+
 	switch {
 	case m.Cluster == nil && e.Origin("kafka.brokers").Place == configs.Flag:
 		return fmt.Errorf("%s is a backup of weir up; pass an empty folder with --data instead of --brokers", file)
 	case m.Cluster == nil:
-		return Folder{Config: &e.Config, Version: e.Version}.Restore(ctx, file, isTrial)
+		return Folder{Config: &e.Config, Version: e.Version}.Restore(ctx, file, restored, isTrial)
 	case !e.IsGiven("kafka.brokers"):
 		return fmt.Errorf("%s is a backup of a cluster; pass the target cluster with --brokers", file)
 	}
@@ -50,7 +55,7 @@ func Restore(ctx context.Context, e *env.Env, file string, m *Manifest, isTrial 
 		if err := e.CheckReplication(ctx); err != nil {
 			return err
 		}
-		return c.Restore(ctx, file, m.Cluster, isTrial)
+		return c.Restore(ctx, file, m.Cluster, restored, isTrial)
 	})
 	if err == nil {
 		e.Audit(ctx, access.Deed{Action: "restore", Detail: m.Describe()})
@@ -73,6 +78,6 @@ func withCluster(ctx context.Context, e *env.Env, fn func(*Cluster) error) error
 		return err
 	}
 	defer adm.Close()
-	c := &Cluster{Config: &e.Config, Admin: adm, ID: e.ClusterID, Version: e.Version, Logger: e.Logger}
+	c := &Cluster{Config: &e.Config, Admin: adm, ID: e.ClusterID, Version: e.Version}
 	return client.Diagnose(e.Kafka, fn(c))
 }

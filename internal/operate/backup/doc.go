@@ -5,6 +5,8 @@
 //	command.go  chooses between the data folder and the cluster
 //	archive.go  the file format: a tar archive in one zstd frame, whose checksum detects corruption
 //	folder.go   backs up and restores the data folder of weir up
+//	key.go      keeps the key to stored secrets out of a backup, and finds it for a restore
+//	confirm.go  notes a restore, and confirms it
 //	socket.go   fetches an archive from a running weir up
 //	save.go     saves a cluster's topics
 //	load.go     restores them to a cluster

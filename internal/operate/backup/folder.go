@@ -12,8 +12,10 @@ import (
 	"strings"
 
 	"weir/configs"
+	"weir/internal/app/core"
 	"weir/internal/app/env"
 	"weir/topology"
+	"weir/topology/access"
 	"weir/topology/broker"
 	"weir/topology/statefile"
 )
@@ -27,7 +29,12 @@ type Folder struct {
 
 // write writes an archive of the folder. The snapshot callback provides the broker's files.
 func (f Folder) write(to io.Writer, snapshot func(broker.CopyFile) error) error {
-	return write(to, Manifest{Version: f.Version}, func(add addFile) error {
+	key, err := f.describeKey()
+	if err != nil {
+		return err
+	}
+
+	return write(to, Manifest{Version: f.Version, Key: key}, func(add addFile) error {
 		// Copy the state files first. The demo shop may then repeat events after a restore, but never skips any.
 		for _, dir := range []string{".", filepath.Base(f.Config.ViewsDir())} {
 			names, err := fs.Glob(os.DirFS(f.Config.DataDir), path.Join(dir, "*.json"))
@@ -35,6 +42,9 @@ func (f Folder) write(to io.Writer, snapshot func(broker.CopyFile) error) error 
 				return err
 			}
 			for _, name := range names {
+				if path.Base(name) == core.KeyFileName {
+					continue
+				}
 				data, err := os.ReadFile(filepath.Join(f.Config.DataDir, name))
 				if err == nil {
 					err = addBytes(add, name, data)
@@ -52,6 +62,9 @@ func (f Folder) write(to io.Writer, snapshot func(broker.CopyFile) error) error 
 
 // Save writes an archive of the folder, whether or not `weir up` is running. The audit log records the author.
 func (f Folder) Save(ctx context.Context, to io.Writer, author string) error {
+	if err := f.CheckRestored(); err != nil {
+		return err
+	}
 	if running, err := f.fetch(ctx, to, author); running {
 		return err
 	}
@@ -69,15 +82,15 @@ func (f Folder) Save(ctx context.Context, to io.Writer, author string) error {
 // and renames can't cross file systems.
 const staging = ".restoring"
 
-// Restore unpacks a verified archive into the folder, which must be empty or missing.
-func (f Folder) Restore(ctx context.Context, file string, isTrial bool) error {
+// Restore unpacks a verified archive into the folder, which must be missing, or empty but for its key.
+func (f Folder) Restore(ctx context.Context, file string, restored access.Restoration, isTrial bool) error {
 	dir := f.Config.DataDir
 	entries, err := os.ReadDir(dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	for _, e := range entries {
-		if e.Name() != "lost+found" {
+		if e.Name() != "lost+found" && e.Name() != core.KeyFileName {
 			return fmt.Errorf("data folder %s is not empty (it contains %s); move it, or choose another with --data",
 				dir, e.Name())
 		}
@@ -90,9 +103,13 @@ func (f Folder) Restore(ctx context.Context, file string, isTrial bool) error {
 		return err
 	}
 	defer os.RemoveAll(unpacked)
-	if _, err := read(file, func(name string, _ int64, content io.Reader) error {
+	m, err := read(file, func(name string, _ int64, content io.Reader) error {
 		return errors.Join(ctx.Err(), unpack(filepath.Join(unpacked, name), content))
-	}); err != nil {
+	})
+	if err != nil {
+		return err
+	}
+	if err := errors.Join(f.placeKey(unpacked, m.Key), markRestored(unpacked, restored)); err != nil {
 		return err
 	}
 	isTable := func(topic string) bool {
@@ -135,8 +152,8 @@ func (f Folder) CheckRestored() error {
 // trialFile marks a folder that was restored as a trial, until its broker runs and can take the note.
 const trialFile = "trial.json"
 
-// NoteTrial moves the mark of a trial from the folder to its running broker, where every command finds it.
-func (f Folder) NoteTrial(ctx context.Context) error {
+// noteTrial moves the mark of a trial from the folder to its running broker, where every command finds it.
+func (f Folder) noteTrial(ctx context.Context) error {
 	file := filepath.Join(f.Config.DataDir, trialFile)
 	if _, err := os.Stat(file); errors.Is(err, fs.ErrNotExist) {
 		return nil

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"path"
 	"slices"
 	"strings"
@@ -17,10 +18,13 @@ import (
 
 	"weir/internal/app/env"
 	"weir/topology"
+	"weir/topology/access"
 	"weir/topology/client"
+	"weir/topology/compacted"
 	"weir/topology/engine"
 	"weir/topology/retry"
 	"weir/topology/table"
+	"weir/views/tokens"
 )
 
 // guardTopic exists only while a restore is in progress. It stops the groups from starting on partially restored
@@ -30,31 +34,61 @@ const guardTopic = topology.RestoreUnfinished
 // CheckRestored returns an error if a restore on the cluster hasn't finished. It returns nil if the Kafka user isn't
 // allowed to see the guard topic.
 func CheckRestored(ctx context.Context, adm *kadm.Client, names topology.Names) error {
-	if found, _ := existing(ctx, adm, names.In(guardTopic)); len(found) > 0 {
+	isUnfinished, err := hasGuard(ctx, adm, names)
+	if isUnfinished {
 		return errors.New("a restore has not finished on this cluster; wait for it, or run `weir restore` again")
+	}
+	if err != nil && !client.IsDenied(err) {
+		return fmt.Errorf("cannot tell whether a restore is in progress: %w", err)
 	}
 	return nil
 }
 
+func hasGuard(ctx context.Context, adm *kadm.Client, names topology.Names) (bool, error) {
+	found, err := existing(ctx, adm, names.In(guardTopic))
+	return len(found) > 0, err
+}
+
+// existing returns those of the topics that exist. It fails unless Kafka says of each other one that it doesn't.
 func existing(ctx context.Context, adm *kadm.Client, topics ...string) (found []string, err error) {
 	have, err := adm.ListTopics(kadm.WithAuthorizedOps(ctx), topics...) // bypasses the client's metadata cache
-	for _, topic := range topics {
-		if len(have[topic].Partitions) > 0 {
-			found = append(found, topic)
+	if client.IsDenied(err) && len(topics) > 1 {                        // find out which
+		for _, topic := range topics {
+			if _, err := existing(ctx, adm, topic); err != nil {
+				return nil, fmt.Errorf("topic %s: %w", topic, err)
+			}
 		}
 	}
-	return found, err
+	if err != nil {
+		return nil, err
+	}
+
+	for _, topic := range topics {
+		switch t := have[topic]; {
+		case len(t.Partitions) > 0:
+			found = append(found, topic)
+		case t.Err != nil && !errors.Is(t.Err, kerr.UnknownTopicOrPartition):
+			return nil, fmt.Errorf("describe topic %s: %w", topic, t.Err)
+		}
+	}
+	return found, nil
 }
 
 // Restore creates and fills the topics of a verified archive. None of them may exist yet, unless an interrupted restore
 // left them behind.
-func (c *Cluster) Restore(ctx context.Context, file string, from *Origin, isTrial bool) error {
+func (c *Cluster) Restore(ctx context.Context, file string, from *Origin, restored access.Restoration,
+	isTrial bool,
+) error {
 	if from.Prefix != c.Config.Topics.Prefix {
 		return fmt.Errorf("topics.prefix is %q in the backup but %q in this configuration; they must match",
 			from.Prefix, c.Config.Topics.Prefix)
 	}
 	if err := c.prepare(ctx, from); err != nil {
 		return err
+	}
+	book := tokens.Open(c.Config.Kafka, c.Config.TokensTopic(), slog.New(slog.DiscardHandler))
+	if err := book.People.StoreRestoration(ctx, restored); err != nil { // before the tokens that it suspends
+		return fmt.Errorf("cannot record the restore: %w", err)
 	}
 	if isTrial { // first, so that no view server finds the receivers without it
 		if err := env.SetTrial(ctx, c.Config, true); err != nil {
@@ -66,15 +100,17 @@ func (c *Cluster) Restore(ctx context.Context, file string, from *Origin, isTria
 		return err
 	}
 	defer cl.Close()
+	written := map[tablePartition]int64{}
 	_, err = read(file, func(name string, _ int64, content io.Reader) error {
 		records, err := c.decode(path.Dir(name), content, from)
 		if isTrial && path.Dir(name) == c.Config.Names().In(topology.MetricBook) { // it may have ended a trial
 			records = slices.DeleteFunc(records, func(r *kgo.Record) bool { return string(r.Key) == env.TrialKey })
 		}
 		if err == nil {
-			ctx, cancel := context.WithTimeout(ctx, stallLimit)
-			defer cancel()
-			err = cl.ProduceSync(ctx, records...).FirstErr()
+			err = c.adapt(records, restored)
+		}
+		if err == nil {
+			err = produce(ctx, cl, records, written)
 		}
 		if err != nil {
 			return fmt.Errorf("restore topic %s: %w; run `weir restore` again", path.Dir(name), err)
@@ -84,7 +120,73 @@ func (c *Cluster) Restore(ctx context.Context, file string, from *Origin, isTria
 	if err != nil {
 		return err
 	}
+	if err := c.verify(ctx, from, written); err != nil {
+		return fmt.Errorf("%w; stop weir, and run `weir restore` again", err)
+	}
 	return c.delete(ctx, c.Config.Names().In(guardTopic))
+}
+
+// adapt changes the records that must not return as they were saved.
+func (c *Cluster) adapt(records []*kgo.Record, restored access.Restoration) error {
+	names, now := c.Config.Names(), time.Now()
+	streams := names.AllIn(topology.InternalStreams())
+	for _, r := range records {
+		switch {
+		case slices.Contains(streams, r.Topic): // or Kafka would delete those of an old backup before they are read
+			engine.Restamp(r, now)
+		case r.Topic == names.In(topology.Tokens) && string(r.Key) == tokens.RestorationKey:
+			var earlier access.Restoration // its confirmation doesn't count for this restore
+			if err := json.Unmarshal(r.Value, &earlier); err != nil && r.Value != nil {
+				return fmt.Errorf("record of an earlier restore: %w", err)
+			}
+			latest, err := compacted.Encode(tokens.RestorationKey, restored.Following(earlier))
+			if err != nil {
+				return err
+			}
+			r.Value = latest.Value
+		}
+	}
+	return nil
+}
+
+// produce writes records, and adds those that Kafka has acknowledged to the counts of their partitions.
+func produce(ctx context.Context, cl *kgo.Client, records []*kgo.Record, written map[tablePartition]int64) error {
+	ctx, cancel := context.WithTimeout(ctx, stallLimit)
+	defer cancel()
+	defer context.AfterFunc(ctx, cl.Close)() // a record that was sent doesn't give up with its context
+	if err := cl.ProduceSync(ctx, records...).FirstErr(); err != nil {
+		return err
+	}
+
+	for _, r := range records {
+		written[tablePartition{r.Topic, r.Partition}]++
+	}
+	return nil
+}
+
+// verify checks that each partition still ends after the records that were written to it. A failed broker can lose
+// acknowledged ones. Where nothing may expire yet, it also checks that none has.
+func (c *Cluster) verify(ctx context.Context, from *Origin, written map[tablePartition]int64) error {
+	var topics []string
+	for _, t := range from.Topics {
+		topics = append(topics, t.Name)
+	}
+	starts, ends, err := c.bounds(ctx, topics...)
+	if err != nil {
+		return fmt.Errorf("check the restored topics: %w", err)
+	}
+
+	uncounted := c.Config.Names().AllIn(append(topology.InternalStreams(), topology.DeadLetters))
+	for at, records := range written {
+		has := ends[at.topic][at.partition].Offset
+		if slices.Contains(uncounted, at.topic) {
+			has -= starts[at.topic][at.partition].Offset
+		}
+		if has < records {
+			return fmt.Errorf("partition %d of topic %s has only %d of %d records", at.partition, at.topic, has, records)
+		}
+	}
+	return nil
 }
 
 // prepare creates the topics. It also deletes the consumer groups, whose offsets may be ahead of the saved rows.
@@ -98,7 +200,13 @@ func (c *Cluster) prepare(ctx context.Context, from *Origin) error {
 	}
 	var names, groups []string
 	var specs []client.TopicSpec
-	for _, t := range from.Topics {
+	topics := slices.Clone(from.Topics)
+	for i := range topics {
+		if topics[i].Name == c.Config.Names().In(topology.DeadLetters) { // they keep their dates, however old
+			topics[i].RetentionMs, topics[i].RetentionBytes = -1, -1
+		}
+	}
+	for _, t := range topics {
 		if group, isTable := groupOf(t.Name); isTable {
 			groups = append(groups, group)
 		}
@@ -111,7 +219,11 @@ func (c *Cluster) prepare(ctx context.Context, from *Origin) error {
 	if err != nil {
 		return err
 	}
-	if len(found) > 0 && CheckRestored(ctx, c.Admin, c.Config.Names()) == nil {
+	isUnfinished, err := hasGuard(ctx, c.Admin, c.Config.Names())
+	if err != nil {
+		return err
+	}
+	if len(found) > 0 && !isUnfinished {
 		return fmt.Errorf("these topics already exist: %v; stop weir and delete them, or restore to another cluster",
 			found)
 	}
@@ -134,7 +246,7 @@ func (c *Cluster) prepare(ctx context.Context, from *Origin) error {
 	if err := client.EnsureTopics(ctx, c.Admin, specs); err != nil {
 		return err
 	}
-	for _, t := range from.Topics {
+	for _, t := range topics {
 		if t.RetentionMs >= 0 || !strings.Contains(string(t.Cleanup), string(client.Delete)) {
 			continue
 		}

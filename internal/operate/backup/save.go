@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
 	"maps"
 	"math"
 	"slices"
@@ -36,7 +35,6 @@ type Cluster struct {
 	Admin   *kadm.Client
 	ID      string // Kafka cluster id
 	Version string
-	Logger  *slog.Logger // may be nil
 }
 
 // Origin describes the installation that a cluster backup was taken from.
@@ -69,6 +67,9 @@ func groupOf(topic string) (string, bool) { return strings.CutSuffix(topic, topo
 
 // Save writes an archive of weir's own topics.
 func (c *Cluster) Save(ctx context.Context, to io.Writer) error {
+	if err := CheckRestored(ctx, c.Admin, c.Config.Names()); err != nil {
+		return err
+	}
 	topics, err := c.topics(ctx)
 	if err != nil {
 		return err
@@ -117,29 +118,30 @@ func (c *Cluster) topics(ctx context.Context) (topics []Topic, err error) {
 		if t.Backup != topology.Saved || t.Created == topology.ForSources && !slices.Contains(specs, spec) {
 			continue
 		}
-		if t.Created == topology.Optional { // older ACLs may not cover it
-			if _, err := client.Describe(ctx, c.Admin, spec.Name); client.IsDenied(err) {
-				if c.Logger != nil {
-					c.Logger.Warn("not allowed to read a topic; if it exists, the backup lacks it", "topic", spec.Name)
-				}
-				continue
-			}
-		}
 		names = append(names, spec.Name)
 	}
 	slices.Sort(names)
-	infos, err := client.Describe(ctx, c.Admin, names...)
+	found, err := existing(ctx, c.Admin, names...)
+	if client.IsDenied(err) {
+		return nil, fmt.Errorf("%w; add the ACLs that `weir topics acls backup` prints", err)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if orders := cfg.Names().In(topology.TableOrders); !slices.Contains(found, orders) {
+		return nil, fmt.Errorf("topic %s does not exist; check kafka.brokers and topics.prefix", orders)
+	}
+
+	infos, err := client.Describe(ctx, c.Admin, found...)
 	if err != nil {
 		return nil, err
 	}
 	for _, t := range infos {
 		switch {
-		case t.Missing && t.Name == cfg.Names().In(topology.TableOrders):
-			return nil, fmt.Errorf("topic %s does not exist; check kafka.brokers and topics.prefix", t.Name)
 		case t.Denied:
 			return nil, errors.New("the Kafka user can't read the configuration of weir's topics; grant DescribeConfigs")
-		case t.Missing:
-			continue
+		case t.Missing || t.Cleanup == "":
+			return nil, fmt.Errorf("cannot get the settings of topic %s; check the brokers, and try again", t.Name)
 		}
 		topic := Topic{t.Name, t.Partitions, client.Cleanup(t.Cleanup), t.Retention.Milliseconds(), t.RetentionBytes}
 		if t.Retention < 0 {
@@ -192,7 +194,17 @@ func (c *Cluster) ends(ctx context.Context, topics []string) (map[tablePartition
 func (c *Cluster) bounds(ctx context.Context, topics ...string) (starts, ends kadm.ListedOffsets, err error) {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
 	defer cancel()
-	return client.SettledBounds(ctx, c.Admin, topics...)
+	starts, ends, err = client.SettledBounds(ctx, c.Admin, topics...)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	for _, topic := range topics {
+		if len(ends[topic]) == 0 {
+			return nil, nil, fmt.Errorf("cannot get the offsets of topic %s", topic)
+		}
+	}
+	return starts, ends, nil
 }
 
 // saver adds topics to an archive.

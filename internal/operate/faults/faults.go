@@ -22,6 +22,7 @@ const (
 	NoInstance  = "no_instance"
 	Tables      = "tables"
 	Secrets     = "secrets"
+	Restored    = "restored"
 	Statuses    = "statuses"
 	ClickHouse  = "clickhouse"
 	Transaction = "open_transaction"
@@ -30,12 +31,13 @@ const (
 )
 
 // Causes lists all causes, the gravest first.
-var Causes = []string{Kafka, Disk, NoInstance, Tables, Secrets, Statuses, ClickHouse, Transaction, Dead, Task}
+var Causes = []string{Kafka, Disk, NoInstance, Tables, Secrets, Restored, Statuses, ClickHouse, Transaction, Dead,
+	Task}
 
 // Fault is one thing that keeps weir from doing its work. Its texts are also labels of a metric, so they must not
 // change while it lasts. They never quote an error, which could contain a customer's data.
 type Fault struct {
-	Cause string `json:"cause" enum:"kafka,disk,no_instance,tables,secrets,statuses,clickhouse,open_transaction,dead,task"`
+	Cause string `json:"cause" enum:"kafka,disk,no_instance,tables,secrets,restored,statuses,clickhouse,open_transaction,dead,task"`
 
 	Server  string `json:"server,omitempty" doc:"the view server that has the fault, if it concerns only one"`
 	Subject string `json:"subject,omitempty" doc:"the group, table, topic, process or task"`
@@ -66,6 +68,14 @@ func OfSecrets(server string) Fault {
 	return Fault{Secrets, server, "", "The key of the view server on " + server + " can't open the stored secrets, " +
 		"so webhooks, connections or notifications fail.",
 		"Give all view servers the access.secret_file that they were saved with, or enter them again in Settings."}
+}
+
+// OfRestore returns the fault of an installation whose restore no admin has confirmed yet.
+func OfRestore(backupAt time.Time) Fault {
+	return Fault{Restored, "", "", "This weir was restored from a backup of " + backupAt.UTC().Format(time.RFC3339) +
+		", so customers who were erased since then are back, and earlier tokens and single sign-on are suspended.",
+		"Erase those customers again, and repeat any revocations of tokens and removals of people. " +
+			"Then run weir restore --confirm."}
 }
 
 // OfStatuses returns the fault of a leader that doesn't get risk statuses into the orders' rows.

@@ -48,6 +48,7 @@ type Report struct {
 	Faults    []Fault   `json:"faults,omitempty"`
 	Address   string    `json:"address,omitempty"` // where a view server offers its store of facts
 	Folder    string    `json:"folder,omitempty"`  // the data folder of weir up, at which instances can join it
+	KeyID     string    `json:"key_id,omitempty"`  // of a view server's secret
 }
 
 func (r *Report) key() string {
@@ -83,7 +84,7 @@ func Read(ctx context.Context, kafka client.Config, topic string) (all []Report,
 // Reporter publishes this process's report. In a view server, it also follows the others'.
 type Reporter struct {
 	all      *compacted.Map[Report]
-	identity Report // only its role, name, address and folder
+	identity Report // only its role, name, address, folder and key id
 
 	steadySince atomic.Pointer[time.Time] // nil while reports can't be written
 }
@@ -99,6 +100,9 @@ func (r *Reporter) Advertise(address string) { r.identity.Address = address }
 
 // AdvertiseFolder adds the data folder of weir up to its reports. Call it before Run.
 func (r *Reporter) AdvertiseFolder(dir string) { r.identity.Folder = dir }
+
+// AdvertiseKey adds the id of this view server's secret to its reports. Call it before Run.
+func (r *Reporter) AdvertiseKey(id string) { r.identity.KeyID = id }
 
 // Name returns the name under which this process reports.
 func (r *Reporter) Name() string { return r.identity.Name }

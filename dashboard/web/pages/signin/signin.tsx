@@ -14,6 +14,7 @@ const PROBLEMS: Record<string, string> = {
   role: 'Your account isn’t in a group that has access to weir. Ask an admin for access.',
   weak: 'weir requires a stronger sign-in method, such as two-factor authentication. Ask an admin how to set that up.',
   removed: 'An admin has removed your access. Ask them if you need it again.',
+  restored: 'weir was restored from a backup. You can sign in once an admin has run weir restore --confirm.',
   failed: "Sign-in failed. Try again, or ask an admin to check weir's log.",
 }
 

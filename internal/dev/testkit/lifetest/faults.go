@@ -157,9 +157,10 @@ func (l *life) obstructTable() (repair func()) {
 
 func (l *life) serveWithOtherKey() (repair func()) {
 	const setting = "/v1/settings/providers/woocommerce"
+	server := l.startServer(l.TempDir()) // afterwards, it would refuse to start
+	time.Sleep(15 * time.Second)
 	_, err := l.weir.request(http.MethodPut, setting, nil, []byte(`{"secret":"made-up-signing-secret"}`))
 	must(l.T, err)
-	server := l.startServer(l.TempDir())
 	return func() {
 		_, err := l.weir.request(http.MethodDelete, setting, nil, nil)
 		must(l.T, err)

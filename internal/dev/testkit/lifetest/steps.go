@@ -255,6 +255,7 @@ func (l *life) restore(string) {
 	}
 	l.weir.data = l.TempDir()
 	must(l.T, l.weir.run(l.Context(), nil, "restore", l.saved.file))
+	must(l.T, l.weir.run(l.Context(), nil, "restore", "--confirm"))
 	l.shop.outbox = append(l.shop.outbox, l.saved.sentSince...)
 	l.blocked, l.saved = l.saved.blocked, backup{}
 	l.start("")

@@ -14,6 +14,7 @@ var procedures = map[string]string{
 	"reference/operations: A cluster": "TestBackupOfClusterResumesExactly TestRebuiltMetricsSurviveRepartitionAndRestore",
 	"backup: Check a backup":          "TestRebuiltMetricsSurviveRepartitionAndRestore",
 
+	"backup: Confirm the restore": "TestARestoredFolderTrustsNothingEarlierUntilItIsConfirmed",
 	"backup: Restore a snapshot of Kafka's disks": "TestOldFoldersAreRebuiltAfterASnapshot " +
 		"TestRowsSurviveASnapshotOfKafka",
 
