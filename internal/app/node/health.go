@@ -14,6 +14,9 @@ func (n *Node) reportHealth(command, name string) step {
 	return func(running context.Context) error {
 		reporter := status.NewReporter(n.Kafka, n.Topic(topology.Health), command, name, n.Logger)
 		reporter.Advertise(n.factsAddress)
+		if n.keys.Secret != "" {
+			reporter.AdvertiseKey(n.keys.ID())
+		}
 		if n.peers != nil {
 			reporter.AdvertiseFolder(n.peers.Folder())
 		}

@@ -40,6 +40,7 @@ type Node struct {
 
 	processes, serves bool                            // whether the groups, and a view server, run here
 	certificate       *httpserver.Certificate         // of the view server; nil: HTTP without TLS
+	keys              core.Keys                       // of the view server
 	demo              *demo.Shop                      // nil: the data folder has no demo shop
 	server            atomic.Pointer[pipeline.Server] // nil until the view server has started
 	peers             *beside.Host                    // nil unless this is weir up
@@ -171,8 +172,8 @@ func (n *Node) RunServe(ctx context.Context, started func(dashboard string)) err
 	n.NoteAddresses(n.ViewsDir(), env.Addresses{Brokers: n.Kafka.Brokers, Server: n.addressOf(ln)})
 	n.parts.start("cores", n.tuner().ShareCores)
 	err = inOrder(ctx, n.probeCluster, n.followTrial, n.keepProtections, n.startTraces, n.followIntake,
-		n.reportACLs(configs.ACLsOfServe), n.followSettings, n.followBooks, n.followTokens, n.shareFacts,
-		n.reportHealth("serve", n.serverName(ln)))
+		n.reportACLs(configs.ACLsOfServe), n.followSettings, n.checkKey(n.serverName(ln)), n.followBooks, n.followTokens,
+		n.shareFacts, n.reportHealth("serve", n.serverName(ln)))
 	if err != nil {
 		return errors.Join(n.parts.abandon(ctx, err), ln.Close())
 	}

@@ -25,6 +25,7 @@ func (n *Node) followSettings(ctx context.Context) (err error) {
 		}
 		key = func() (string, error) { return keys.Secret, problem }
 	}
+	n.keys = keys
 	in := books.Process{Logger: n.Logger, Registry: n.shared.Registry}
 	n.shared.Settings, err = stored.Follow(ctx, n.Loaded, in, key)
 	if err == nil {
@@ -33,6 +34,15 @@ func (n *Node) followSettings(ctx context.Context) (err error) {
 		n.parts.start("settings", n.shared.Settings.Run)
 	}
 	return err
+}
+
+// checkKey returns the step that refuses a weir serve that lacks the other view servers' secret.
+func (n *Node) checkKey(server string) step {
+	return func(ctx context.Context) error {
+		return n.DespiteOutages(ctx, func(ctx context.Context) error {
+			return n.keys.CheckShared(ctx, &n.Config, n.shared.Settings, server)
+		})
+	}
 }
 
 // errNeedsAliases ends a run of weir up, so that the next one starts with the aliases group.

@@ -70,9 +70,9 @@ func (n *Node) runUpOnce(ctx context.Context, started func(dashboard, kafka stri
 		return cmp.Or(err, ln.Close())
 	}
 	n.NoteAddresses(n.ViewsDir(), env.Addresses{Brokers: n.Kafka.Brokers, Server: n.addressOf(ln)})
-	err = inOrder(ctx, n.preparePeers, folder.NoteTrial, n.followTrial, n.keepProtections, n.startTraces, n.followSettings,
-		n.useAliasesIfNeeded, func(ctx context.Context) error { return n.ensureUp(ctx, kafka) }, n.followBooks,
-		n.followTokens, n.startGroups, n.startClickHouseSink, n.reportHealth("up", n.serverName(ln)))
+	err = inOrder(ctx, n.preparePeers, folder.NoteRestore, n.followTrial, n.keepProtections, n.startTraces,
+		n.followSettings, n.useAliasesIfNeeded, func(ctx context.Context) error { return n.ensureUp(ctx, kafka) },
+		n.followBooks, n.followTokens, n.startGroups, n.startClickHouseSink, n.reportHealth("up", n.serverName(ln)))
 	if err != nil {
 		return errors.Join(n.parts.abandon(ctx, err), ln.Close())
 	}
