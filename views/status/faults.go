@@ -10,6 +10,7 @@ import (
 
 	"weir/internal/operate/faults"
 	"weir/topology"
+	"weir/topology/access"
 	"weir/topology/client"
 	"weir/views/route"
 )
@@ -34,6 +35,7 @@ type Probes struct {
 	Tasks             func() []route.TaskStatus
 	IsDiskFull        func() bool
 	HasWrongKey       func() bool
+	Restoration       func() access.Restoration
 	AreStatusesBehind func() bool
 	FailingDuty       func() string // the leader's duty that has kept failing here, or ""
 	Leads             func() bool   // whether this server is elected to record risk statuses
@@ -171,6 +173,9 @@ func (s *Source) OwnFaults() []Fault {
 	add(p.IsDiskFull, faults.OfDisk)
 	add(p.HasWrongKey, faults.OfSecrets)
 	add(p.AreStatusesBehind, faults.OfStatuses)
+	if p.Restoration != nil && p.Restoration().IsPending() {
+		all = append(all, faults.OfRestore(p.Restoration().BackupAt))
+	}
 	all = append(all, s.Views.Facts.Faults(server)...)
 	if p.FailingDuty != nil {
 		if duty := p.FailingDuty(); duty != "" {
