@@ -173,6 +173,9 @@ func splitBundle(bundle *kgo.Record) ([]*kgo.Record, error) {
 		from := kgo.RecordHeader{Key: headerSourcePosition, Value: in.next()}
 		r.Value = in.next()
 		first := len(free)
+		if isRestamped(bundle) {
+			free = append(free, bundle.Headers[0])
+		}
 		for range in.number() {
 			free = append(free, kgo.RecordHeader{Key: string(in.next()), Value: in.next()})
 			if in.left == nil {

@@ -55,6 +55,7 @@
 //	surplus.go         reads source partitions beyond the table's count
 //	forward.go         forwards records to the partition that has their row
 //	redact.go          removes card numbers from source records before they are forwarded or stored
+//	restamp.go         the original timestamp of a restored record
 //	sourceposition.go  the original position of a forwarded record
 //	bundle.go          packs records for another group into one Kafka record
 //
