@@ -92,7 +92,7 @@ func TestWeirRunsWithACLsThatPredateDecisions(t *testing.T) {
 	sink.says(`level=WARN.*assessments`)
 	succeeds(topology.Lists, "forget", "customer", "cus_8812ab")
 	process.stop()
-	succeeds(topology.Lists, "backup", filepath.Join(t.TempDir(), "backup"))
+	mustFail(t, "weir topics acls backup", "backup", filepath.Join(t.TempDir(), "backup"), "--config", file)
 	for _, r := range []*running{process, serve, sink} {
 		if strings.Contains(r.log.String(), `; restarting"`) {
 			t.Errorf("a part of weir %s has failed", r.name)
