@@ -66,3 +66,19 @@ func TestOfEarlierCookiesOnlyTheEncryptedOnesStayValid(t *testing.T) {
 		t.Error("a cookie with a plain token is accepted")
 	}
 }
+
+func TestAServerThatHasNotReadTheSignOutsTrustsNoSession(t *testing.T) {
+	s, secret := withToken(t)
+	fromProvider, err := s.cookieOf(&session{Name: "ann", Role: access.Admin, ID: "1", Began: time.Now(),
+		Ends: time.Now().Add(time.Hour)})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	for _, isLoaded := range []bool{false, true} {
+		s.IsLoaded = func() bool { return isLoaded }
+		if _, err := s.IdentifyToken(secret); isSignedIn(s, fromProvider) != isLoaded || (err == nil) != isLoaded {
+			t.Errorf("loaded %t: signed in %t, and the token gets %v", isLoaded, isSignedIn(s, fromProvider), err)
+		}
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
+	"errors"
 	"fmt"
 	"log/slog"
 	"net/http"
@@ -22,6 +23,8 @@ type Config struct {
 	Lifetime time.Duration            // maximum duration of a session
 	Idle     time.Duration            // idle timeout for sessions from the provider; 0 disables it
 	People   *access.People           // optional; tracks revoked sessions
+	// IsLoaded, if set, reports whether Tokens and People have been read. Until then, they may lack revocations.
+	IsLoaded func() bool
 	// EndSessions, if set, publishes a revocation to the other servers.
 	EndSessions func(context.Context, access.Ending) error
 	Secret      string       // encrypts sessions; defaults to the provider's secret, or else a random key
@@ -56,6 +59,9 @@ func New(cfg Config) (*Service, error) {
 	}
 	if cfg.People == nil {
 		cfg.People = new(access.People)
+	}
+	if cfg.IsLoaded == nil {
+		cfg.IsLoaded = func() bool { return true }
 	}
 	if cfg.Signed == nil {
 		cfg.Signed = func(*http.Request, access.Identity, error) {}
@@ -164,6 +170,8 @@ func (s *Service) sessionIn(cookie string) (*session, error) {
 	return &sess, nil
 }
 
+var errNotLoaded = errors.New("this server hasn't read its tokens and sign-outs from Kafka yet; try again in a moment")
+
 // session decrypts a session cookie, and returns an error if the session has expired or was revoked.
 func (s *Service) session(text string) (sess session, err error) {
 	if err := s.cookies.open(sessionCookie, text, &sess); err != nil {
@@ -174,6 +182,8 @@ func (s *Service) session(text string) (sess session, err error) {
 	}
 
 	switch now := s.Now(); {
+	case !s.IsLoaded():
+		return sess, errNotLoaded
 	case !now.Before(sess.Ends):
 		return sess, fmt.Errorf("the session for %s has expired; sign in again", sess.Name)
 	case s.Idle > 0 && !sess.Used.IsZero() && sess.TokenHash == "" && now.Sub(sess.Used) > s.Idle:
@@ -233,6 +243,9 @@ func (s *Service) identifyHash(hash string) (access.Identity, error) {
 
 // identifyStored looks a hash up among the tokens in Kafka.
 func (s *Service) identifyStored(hash string) (access.Identity, error) {
+	if !s.IsLoaded() {
+		return access.Identity{}, errNotLoaded
+	}
 	t, err := s.Tokens.Find(hash)
 	if err != nil {
 		return access.Identity{}, err

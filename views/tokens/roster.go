@@ -65,6 +65,9 @@ func (r *Roster) apply(key string, value []byte) (isApplied bool, err error) {
 	return ok, err
 }
 
+// IsLoaded reports whether the topic has been read to its end.
+func (r *Roster) IsLoaded() bool { return r.topic.IsLoaded() }
+
 // End implements PeopleBook. This server rejects the sessions even if the write to Kafka fails, and StoreLate retries.
 func (r *Roster) End(ctx context.Context, e access.Ending) error {
 	if !r.People.End(e) {

@@ -69,7 +69,7 @@ func newSignIn(cfg *configs.Config, deps Deps, auditor *audit.Auditor) (*signin.
 	base, _ := reachedAt(&cfg.Serve)
 	c := signin.Config{Tokens: &deps.Tokens.Tokens, Lifetime: a.Session, Idle: a.Idle,
 		People: &deps.Tokens.People.People, EndSessions: deps.Tokens.People.End, Base: base, Logger: deps.Logger,
-		Secure: cfg.Serve.TLSCertFile != "" || isHTTPS(cfg.Serve.PublicURL)}
+		Secure: cfg.Serve.TLSCertFile != "" || isHTTPS(cfg.Serve.PublicURL), IsLoaded: deps.Tokens.People.IsLoaded}
 	c.Signed = func(r *http.Request, who access.Identity, err error) {
 		if auditor != nil {
 			auditor.SignedIn(r, who, err)
