@@ -11,14 +11,15 @@ import (
 
 	"weir/internal/operate/forget"
 	"weir/topology/access"
+	"weir/topology/spelling"
 )
 
 func newForget(sys system) *cobra.Command {
 	customer := forgetCommand(sys, "customer ID", false, &cobra.Command{
 		Short: "Erase a customer, and print a receipt",
 		Long: long(`Erases a customer from all tables, weir's topics, view servers and dead letters, and prints a
-receipt. Orders and totals are kept: the customer's id is replaced with a random name that can't be
-traced back.`,
+receipt. That includes their guest orders, unless another account has the same email address. Orders
+and totals are kept: the customer's id is replaced with a random name that can't be traced back.`,
 			`The processor groups do the work, so they must be running. With weir up, source topics in weir's
 own format are erased too. The receipt lists the others. Delete the customer from your shop first and
 wait until weir has caught up, because later events bring the customer back. It is safe to run the
@@ -27,11 +28,11 @@ command again.`),
   weir forget customer c-7 --format json`,
 	})
 	email := forgetCommand(sys, "email ADDRESS|HASH", true, &cobra.Command{
-		Short: "Erase a guest or payer who has no customer id",
-		Long: long(`Works like weir forget customer, for orders and payments that have only an email hash. Pass the
+		Short: "Erase a customer, guest or payer by email address",
+		Long: long(`Works like weir forget customer, for the orders and payments with this email. Pass the
 address if the events come from a provider's webhooks, or the email_hash if you send them yourself.`,
-			`If orders with this email also have a customer id, the command lists the ids and changes nothing.
-Erase those customers first.`),
+			`If only one account has ordered with this email, that account is erased too. If several customer
+ids have it, the command lists them and changes nothing. Erase those customers first.`),
 		Example: `  weir forget email ann@example.com > receipt.txt`,
 	})
 	return parent(&cobra.Command{
@@ -87,6 +88,12 @@ func (a *app) printReceipt(r *forget.Receipt) error {
 			fmt.Fprintf(w, "; their orders now belong to %s", r.Stand)
 		}
 		fmt.Fprintln(w)
+		if r.HasAccount {
+			fmt.Fprintln(w, "this includes the only account that has ordered with the email address")
+		}
+		if r.GuestOrders > 0 {
+			fmt.Fprintln(w, "this includes", spelling.Count(r.GuestOrders, "guest order"))
+		}
 		if r.Unfinished != "" {
 			fmt.Fprintln(w, "not finished:", r.Unfinished)
 		}

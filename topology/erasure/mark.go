@@ -3,6 +3,7 @@ package erasure
 import (
 	"crypto/sha256"
 	"encoding/hex"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -36,6 +37,21 @@ func ParseMark(key string, value []byte) (fingerprint string, at time.Time, ok b
 	}
 	ms, err := strconv.ParseInt(string(value), 10, 64)
 	return fingerprint, time.UnixMilli(ms), err == nil
+}
+
+// marked returns the names under which a request's customer gets marks.
+func (r *Request) marked() []string {
+	// Mark both forms of a long id: orders store it in full, and entities store it shortened.
+	names := slices.Compact([]string{r.Entity(), r.kind() + r.Customer})
+	for _, hash := range slices.Concat(r.Emails, r.Mailboxes().Own) {
+		if hash != r.Customer || len(r.Emails) == 0 {
+			names = append(names, "email:"+hash)
+		}
+	}
+	for _, hash := range r.Mailboxes().Shared {
+		names = append(names, SharedMailbox(hash))
+	}
+	return names
 }
 
 // maxMarks limits the marks per partition. The progress row lists them all and must fit in one record.

@@ -254,8 +254,7 @@ type rowChange struct {
 // eraseBatch rewrites the next batch of rows, and reports whether it reached the end of the partition.
 func (e *eraser) eraseBatch(p logic.Partition, r *Request, at *Progress, rows, bytes *int) (finished bool, err error) {
 	if at.Reached == nil {
-		// Mark both forms of a long id: orders store it in full, and entities store it shortened.
-		for _, entity := range slices.Compact([]string{r.Entity(), r.kind() + r.Customer}) {
+		for _, entity := range r.marked() {
 			if err := at.mark(p, entity, r.At); err != nil {
 				return false, err
 			}

@@ -21,6 +21,8 @@ type Traces struct {
 	Names map[string]string `json:"names,omitempty"`
 	// Renames lists the orders whose id names the customer.
 	Renames []Rename `json:"renames,omitempty"`
+	// Mailboxes link an account to the orders that it placed as a guest.
+	Mailboxes Mailboxes `json:"mailboxes,omitzero"`
 
 	once    sync.Once
 	orders  map[string]bool
@@ -29,6 +31,8 @@ type Traces struct {
 	packed  map[uint64]uint64  // the same mapping, packed with table.PackText
 	words   dictionary         // values unlikely to appear in text by coincidence
 	handles dictionary         // the subset of those values that identify cards, devices and so on
+
+	mailboxes map[string]bool // the customer's own
 }
 
 // IsHandle reports whether entities of this kind can be traced back to a customer.
@@ -53,6 +57,10 @@ func (t *Traces) index() {
 	t.orders, t.values, t.packed = map[string]bool{}, map[string]string{}, map[uint64]uint64{}
 	for _, id := range t.Orders {
 		t.orders[id] = true
+	}
+	t.mailboxes = map[string]bool{}
+	for _, hash := range t.Mailboxes.Own {
+		t.mailboxes[hash] = true
 	}
 	t.renames = map[string]*Rename{}
 	for i, n := range t.Renames {
@@ -96,7 +104,7 @@ func (t *Traces) addShortHandle(kind, id, name string) {
 // has, each as field:value. The partition counts must be the same ones that were passed to New.
 func (r *Request) With(orders, values []string, partitions ...int32) *Request {
 	with := *r
-	with.Traces = &Traces{Orders: orders, Names: make(map[string]string, len(values))}
+	with.Traces = &Traces{Orders: orders, Names: make(map[string]string, len(values)), Mailboxes: r.Mailboxes()}
 	for _, trace := range values {
 		field, value, _ := strings.Cut(trace, ":")
 		with.Traces.Names[trace] = standIn(field+":", value, partitions)
@@ -120,6 +128,15 @@ func (r *Request) Parts() []*Request {
 		return parts[len(parts)-1].Traces
 	}
 	next(1)
+	// Mailboxes come first, because the other parts find a guest's order by its pseudonym.
+	for _, hash := range r.Mailboxes().Own {
+		m := &next(len(hash) + 1).Mailboxes
+		m.Own = append(m.Own, hash)
+	}
+	for _, hash := range r.Mailboxes().Shared {
+		m := &next(len(hash) + 1).Mailboxes
+		m.Shared = append(m.Shared, hash)
+	}
 	for _, id := range r.traces().Orders {
 		t := next(len(id) + 1)
 		t.Orders = append(t.Orders, id)

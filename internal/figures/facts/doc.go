@@ -9,6 +9,7 @@
 //	ledger.go  replays an order in time: its sale, then its edits (edits.go) and refunds (refunds.go)
 //	revisions.go the states that the lines went through; lines.go: what is booked for each line
 //	items.go   the rows of lines, and what is still to be shipped
+//	owners.go  which account a guest's orders count for
 //	builder.go turns rows into blocks
 //	block.go   columns of many rows, and the Source that provides them
 //	query.go   queries and their results

@@ -8,6 +8,7 @@
 //	run.go         runs the steps in order
 //	lock.go        lets only one command run at a time
 //	traces.go      finds the customer's orders, cards, addresses and custom fields
+//	guests.go      finds the mailboxes whose guest orders count as the customer's
 //	orderids.go    renames the orders whose id an import made from the customer
 //	assessments.go finds the cards and addresses that only the checkout has seen
 //	topics.go      erases each topic as topology.TopicErasures declares

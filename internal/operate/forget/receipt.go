@@ -5,12 +5,16 @@ import "time"
 // Receipt records what an erasure changed, what remains, and for how long. It doesn't identify the customer, so it is
 // safe to keep.
 type Receipt struct {
-	Erased  time.Time `json:"erased"`
-	By      string    `json:"by"`
-	Stand   string    `json:"stand_in"` // the random name that replaces the customer's id
-	Changed []Changed `json:"changed"`
-	Left    []Left    `json:"left"`
-	Shop    []Left    `json:"shop"` // the source topics that weir can't change
+	Erased time.Time `json:"erased"`
+	By     string    `json:"by"`
+	Stand  string    `json:"stand_in"` // the random name that replaces the customer's id
+	// HasAccount means that an email address was given, and that its only account has been erased with it.
+	HasAccount bool `json:"with_account,omitempty"`
+	// GuestOrders is the number of stored guest orders that were erased with an account.
+	GuestOrders int       `json:"guest_orders,omitempty"`
+	Changed     []Changed `json:"changed"`
+	Left        []Left    `json:"left"`
+	Shop        []Left    `json:"shop"` // the source topics that weir can't change
 	// Elsewhere lists other places that weir can't or shouldn't change: sinks, exports, backups and rule conditions.
 	Elsewhere []Left `json:"elsewhere"`
 	// Unfinished is the error that kept the customer from being erased from some topics. If it is set, the command must

@@ -31,7 +31,7 @@ type eraser struct {
 // Options holds the command's flags.
 type Options struct {
 	By string
-	// ByEmail means that the customer has no id, and is named by an email address or hash.
+	// ByEmail means that the customer is named by an email address or hash.
 	ByEmail bool
 	// TrimAlerts deletes the customer's records from the alerts topic immediately. Kafka can only do that by deleting
 	// all older records too.
@@ -76,6 +76,12 @@ func Run(ctx context.Context, cfg *configs.Config, customer string, o Options, l
 	if err != nil {
 		return nil, err
 	}
+	if o.ByEmail {
+		r, err = e.asAccount(ctx, r, counts)
+		if err != nil {
+			return nil, err
+		}
+	}
 	if err := e.removeStaleRequests(ctx, r.Customer); err != nil {
 		return nil, err
 	}
@@ -91,7 +97,7 @@ func Run(ctx context.Context, cfg *configs.Config, customer string, o Options, l
 		return nil, err
 	}
 	out := &Receipt{Erased: r.At.Truncate(time.Second), By: o.By, Stand: r.Stand, Changed: []Changed{}, Left: []Left{},
-		Shop: []Left{}, Elsewhere: []Left{}}
+		Shop: []Left{}, Elsewhere: []Left{}, HasAccount: o.ByEmail && len(r.Emails) == 0}
 	out.Left = append(out.Left, unchecked...)
 	for _, table := range e.tables(rewritesRows) {
 		if count := changed[table]; count > 0 {
@@ -102,7 +108,7 @@ func Run(ctx context.Context, cfg *configs.Config, customer string, o Options, l
 		defer e.writer.Close()
 		err = (&job{e, r, o, out}).topics(ctx)
 		err = errors.Join(err, e.reportComments(ctx, r, out), e.sources(ctx, r, out), e.files(ctx, r, partitions, out),
-			e.reportOrderIDs(ctx, r, out))
+			e.reportOrderIDs(ctx, r, out), e.reportGuests(ctx, r, out))
 		e.left(ctx, shared, out)
 	}
 	if err != nil {

@@ -148,6 +148,7 @@ type sourceEraser struct {
 	rows    map[string]*table.Order // those with an erased order, by order id
 	// unstored stands for the customer's orders that the table doesn't have, such as those of an undone import.
 	unstored *table.Order
+	asGuest  *table.Order // the same, for the orders that they placed as a guest
 	// owners says whether only the customer has created such an order (true), or somebody else too.
 	owners     map[string]bool
 	references map[string]*table.Order // erased orders, by the ids of their payments and parcels
@@ -156,9 +157,9 @@ type sourceEraser struct {
 func newSourceEraser(r *erasure.Request) *sourceEraser {
 	s := &sourceEraser{search: r.Search(), renamer: &renamer{r, 1}, rows: map[string]*table.Order{},
 		unstored: &table.Order{CustomerId: r.Stand}, owners: map[string]bool{},
-		references: map[string]*table.Order{}}
+		asGuest: &table.Order{EmailHash: r.Stand}, references: map[string]*table.Order{}}
 	if len(r.Emails) > 0 {
-		s.unstored = &table.Order{EmailHash: r.Stand}
+		s.unstored = s.asGuest
 	}
 	return s
 }
@@ -203,13 +204,20 @@ func (s *sourceEraser) isNamedIn(ev *event.Event) bool {
 	if len(s.search.Emails) > 0 {
 		return ev.CustomerID == "" && slices.Contains(s.search.Emails, ev.EmailHash)
 	}
-	return ev.CustomerID == s.search.Customer
+	return ev.CustomerID == s.search.Customer || s.isGuestIn(ev)
+}
+
+func (s *sourceEraser) isGuestIn(ev *event.Event) bool {
+	return ev.CustomerID == "" && s.search.HasMailbox(ev.EmailHash)
 }
 
 // orderOf returns the erased order that an event belongs to, or nil.
 func (s *sourceEraser) orderOf(ev *event.Event) *table.Order {
 	if o := orders.ErasedOrderOf(s.rows[ev.OrderID], ev, nil); o != nil {
 		return o
+	}
+	if s.isGuestIn(ev) {
+		return s.asGuest
 	}
 	if s.isNamedIn(ev) || ev.CustomerID == "" && s.owners[ev.OrderID] {
 		return s.unstored

@@ -57,11 +57,9 @@ type eventKey struct {
 	hash uint64
 }
 
-// newTraces starts a search for a request's customer, without what earlier searches have found.
+// newTraces starts a search for a request's customer, without the values that earlier searches have found.
 func newTraces(r *erasure.Request) *traces {
-	plain := *r
-	plain.Traces = nil
-	return &traces{request: &plain, orders: map[string]bool{}, events: map[eventKey]bool{}, values: map[string]bool{},
+	return &traces{request: r.With(nil, nil), orders: map[string]bool{}, events: map[eventKey]bool{}, values: map[string]bool{},
 		kept: map[string][]string{}, sharing: map[string][]string{}, witnesses: map[string]int{},
 		erased: map[eventKey]bool{}, accounts: map[string]string{}}
 }
@@ -118,6 +116,11 @@ func (e *eraser) hasOrdersAfter(ctx context.Context, r *erasure.Request, topic s
 func (e *eraser) trace(
 	ctx context.Context, r *erasure.Request, partitions []int32,
 ) (with *erasure.Request, shared []string, err error) {
+	r, err = e.withMailboxes(ctx, r)
+	if err != nil {
+		return nil, nil, err
+	}
+
 	t, earlier := newTraces(r), cmp.Or(r.Traces, new(erasure.Traces))
 	mayRename := false
 	if err := e.rows(ctx, topology.TableOrders, func(id string, stored []byte) {
@@ -179,7 +182,7 @@ func (e *eraser) trace(
 func (e *eraser) traceAlerts(ctx context.Context, r *erasure.Request) error {
 	before := *r // using a request indexes its traces, so r needs a fresh copy
 	r.Traces = &erasure.Traces{Orders: before.Traces.Orders, Names: maps.Clone(before.Traces.Names),
-		Renames: before.Traces.Renames}
+		Renames: before.Traces.Renames, Mailboxes: before.Traces.Mailboxes}
 	return e.rows(ctx, topology.TableAlerts, func(key string, stored []byte) {
 		var row table.Case
 		if moved := before.Renamed(key); moved != key && row.UnmarshalVT(stored) == nil {
@@ -232,7 +235,9 @@ func (t *traces) ownOrders(id string, stored []byte) {
 			return r < ' ' || r == '"' || r == '\\'
 		})
 	}
-	if !isIn(t.request.Customer) && !slices.ContainsFunc(t.request.Emails, isIn) {
+	mailboxes := t.request.Mailboxes().Own
+	mayBeGuests := len(mailboxes) > fewMailboxes || slices.ContainsFunc(mailboxes, isIn)
+	if !mayBeGuests && !isIn(t.request.Customer) && !slices.ContainsFunc(t.request.Emails, isIn) {
 		return
 	}
 	all := ordersIn(stored)
@@ -300,7 +305,8 @@ func (t *traces) addKept() (added map[string]bool) {
 // ownEvents collects the events that are in the customer's entity row, or that name the customer in another. This finds
 // account events and saved cards, which belong to no order.
 func (t *traces) ownEvents(key string, row []byte) {
-	isNamed, names := t.isNamed(key), t.namesCustomer()
+	hash, isEmail := strings.CutPrefix(key, "email:")
+	isNamed, names := t.isNamed(key) || isEmail && t.request.HasMailbox(hash), t.namesCustomer()
 	if isNamed || strings.HasPrefix(key, "card:") {
 		_, _ = entities.EachObservation(row, func(o *table.Observation) { // use whatever can be read from a corrupt row
 			if isNamed || names(o) {

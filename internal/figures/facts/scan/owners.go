@@ -24,7 +24,7 @@ type owners struct {
 
 // ownerList never changes once it is complete.
 type ownerList struct {
-	accounts map[string]string // by mailbox; "" if several accounts have it
+	accounts facts.Owners
 }
 
 // customer binds the stored column of that name, with each guest replaced by the owner of their mailbox.
@@ -131,16 +131,12 @@ func (s *ownerSearch) readAll(ctx context.Context, src facts.Source) error {
 		return err
 	}
 
-	accounts := map[string]string{}
+	accounts := facts.Owners{}
 	err = eachMailbox(ctx, src, func(customer, mailbox []byte) {
 		if len(mailbox) == 0 || !s.seen.has(maphash.Bytes(seed, mailbox)) {
 			return
 		}
-		if account, isKnown := accounts[string(mailbox)]; !isKnown {
-			accounts[string(mailbox)] = string(customer)
-		} else if account != "" && account != string(customer) {
-			accounts[string(mailbox)] = ""
-		}
+		accounts.Add(string(customer), string(mailbox))
 	})
 	if err == nil && (s.list == nil || !maps.Equal(s.list.accounts, accounts)) {
 		s.list = &ownerList{accounts}

@@ -37,10 +37,7 @@ func extras(schema *facts.Schema) []extra {
 
 // appendMailbox appends what links an account to the orders that it placed as a guest.
 func appendMailbox(cells []facts.Cell, o order) []facts.Cell {
-	if o.CustomerId == "" {
-		return append(cells, facts.Cell{})
-	}
-	return append(cells, facts.Cell{Text: o.EmailHash})
+	return append(cells, facts.Cell{Text: facts.MailboxOf(o.Order)})
 }
 
 func (x *extra) appendTo(cells []facts.Cell, o order, isArchived bool) []facts.Cell {
