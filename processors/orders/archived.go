@@ -157,6 +157,7 @@ func EraseArchived(r *erasure.Request, o *table.Order) bool {
 	if !BelongsTo(r, o) {
 		return false
 	}
+	nameGuest(r, o)
 	o.CustomerId, o.EmailHash = r.Name(o.CustomerId), erasedEmail(r, o.EmailHash)
 	for _, e := range o.Entries {
 		e.CustomerId, e.EmailHash = r.Name(e.CustomerId), erasedEmail(r, e.EmailHash)

@@ -55,7 +55,7 @@ func BelongsTo(r *erasure.Request, o *table.Order) bool {
 	if len(r.Emails) > 0 {
 		return findEmail(o, func(hash string) bool { return slices.Contains(r.Emails, hash) }) != ""
 	}
-	return o.FindCustomer(func(id string) bool { return id == r.Customer }) != ""
+	return o.FindCustomer(func(id string) bool { return id == r.Customer }) != "" || isGuestOf(r, o)
 }
 
 // IsErased reports whether an order's customer has been erased.
@@ -107,6 +107,7 @@ func hasLeftover(r *erasure.Request, o *table.Order) bool {
 // because the order's later events must count in the same series. They get the same pseudonym as that series instead.
 // For the same reason, a card's BIN stays if a metric uses it. It names a bank, and not a person.
 func depersonalize(r *erasure.Request, o *table.Order, metrics *metric.Set) {
+	nameGuest(r, o)
 	o.EmailHash, o.ShippingAddressHash, o.CustomerCreatedAtMs, o.Client = erasedEmail(r, o.EmailHash), "", 0, nil
 	o.EmailDomain, o.ShippingDoorHash = "", ""
 	o.Raised = slices.DeleteFunc(o.Raised, func(raised *table.Raised) bool { // the alerts themselves are kept

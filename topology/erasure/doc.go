@@ -6,6 +6,7 @@
 //
 //	request.go   the request, and the random name that replaces the customer's id
 //	traces.go    the customer's orders, cards, addresses and custom fields, which a request carries
+//	mailbox.go   the email hashes that link an account to its guest orders
 //	rename.go    new ids for orders whose id names the customer
 //	text.go      replaces the customer's id in free text
 //	search.go    finds the id in Kafka records, even if it is escaped

@@ -26,7 +26,7 @@ const fewTraces = 32
 // mentions returns a function like Mentions that prepares the search only once, for scanning many rows.
 func (r *Request) mentions() func(data []byte) bool {
 	t := r.traces()
-	if len(t.values)+len(t.Orders)+len(t.Renames) > fewTraces {
+	if len(t.values)+len(t.Orders)+len(t.Renames)+len(t.mailboxes) > fewTraces {
 		return func([]byte) bool { return true }
 	}
 	var encodings [][]byte
@@ -38,6 +38,9 @@ func (r *Request) mentions() func(data []byte) bool {
 	}
 	for _, id := range t.Orders {
 		encodings = append(encodings, []byte(id), []byte(rule.EntityID(id)))
+	}
+	for hash := range t.mailboxes {
+		encodings = append(encodings, []byte(hash))
 	}
 	for id := range t.renames {
 		encodings = append(encodings, []byte(id))

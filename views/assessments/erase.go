@@ -63,6 +63,11 @@ func entitiesOf(r *erasure.Request, a *assessment.Record) (entities []string, is
 	for _, reason := range slices.Concat(a.Reasons, a.Shadow) {
 		entities = append(entities, reason.Entity)
 	}
-	isOwn = slices.ContainsFunc(entities, isNamed) || r.HasOrder(a.OrderID) && !slices.ContainsFunc(entities, isOther)
+	isGuest := slices.ContainsFunc(entities, func(entity string) bool {
+		hash, isEmail := strings.CutPrefix(entity, "email:")
+		return isEmail && r.HasMailbox(hash)
+	})
+	isOwn = slices.ContainsFunc(entities, isNamed) ||
+		(isGuest || r.HasOrder(a.OrderID)) && !slices.ContainsFunc(entities, isOther)
 	return entities, isOwn
 }
