@@ -15,8 +15,8 @@ import (
 // contain rows that have already expired in weir, and because it may not be running during the erasure.
 const markPrefix = "\x00erased/"
 
-// MarksLast is how long marks are kept. An id can be guessed from its hash, so marks don't outlive the default
-// retention of the source topics.
+// MarksLast is how long Progress lists a mark. An id can be guessed from its hash, so the mark is then deleted, unless
+// the group is a Keeper.
 const MarksLast = 7 * 24 * time.Hour
 
 // Fingerprint returns the hash that a mark stores for an entity, such as customer:c-7, or for the old key of a moved
@@ -27,7 +27,10 @@ func Fingerprint(entity string) string {
 }
 
 // MarkKey returns the key of an entity's mark.
-func MarkKey(entity string) string { return markPrefix + Fingerprint(entity) }
+func MarkKey(entity string) string { return MarkKeyOf(Fingerprint(entity)) }
+
+// MarkKeyOf returns the key of the mark with a fingerprint.
+func MarkKeyOf(fingerprint string) string { return markPrefix + fingerprint }
 
 // ParseMark decodes a table row as a mark. It returns false if the row isn't a mark or was deleted.
 func ParseMark(key string, value []byte) (fingerprint string, at time.Time, ok bool) {
@@ -54,11 +57,11 @@ func (r *Request) marked() []string {
 	return names
 }
 
-// maxMarks limits the marks per partition. The progress row lists them all and must fit in one record.
+// maxMarks limits the recent marks per partition. The progress row lists them all and must fit in one record.
 const maxMarks = 10_000
 
-// mark writes an entity's mark. If the partition then has more than maxMarks, it deletes the oldest one early.
-func (at *Progress) mark(p logic.Partition, entity string, erased time.Time) error {
+// mark writes an entity's mark. If the partition then has more than maxMarks, it retires the oldest one early.
+func (e *eraser) mark(at *Progress, p logic.Partition, entity string, erased time.Time) error {
 	if at.Marks == nil {
 		at.Marks = map[string]int64{}
 	}
@@ -71,32 +74,51 @@ func (at *Progress) mark(p logic.Partition, entity string, erased time.Time) err
 				oldest = fingerprint
 			}
 		}
-		delete(at.Marks, oldest)
-		if err := p.Delete(markPrefix + oldest); err != nil {
+		if err := e.retire(at, p, oldest); err != nil {
 			return err
 		}
 	}
 	return p.Set(MarkKey(entity), strconv.AppendInt(nil, erased.UnixMilli(), 10))
 }
 
-// expireMarks deletes a partition's marks that are older than MarksLast. Timers can't do this, because reserved rows
-// have none.
-func expireMarks(p logic.Partition) error {
+// retire takes a mark off the list of recent ones.
+func (e *eraser) retire(at *Progress, p logic.Partition, fingerprint string) error {
+	ms := at.Marks[fingerprint]
+	delete(at.Marks, fingerprint)
+	if _, keeps := e.Processor.(Keeper); keeps {
+		return at.keep(p, fingerprint, ms)
+	}
+	return p.Delete(MarkKeyOf(fingerprint))
+}
+
+// expireMarks retires a partition's marks that are older than MarksLast, and deletes those that a Keeper no longer
+// needs. Timers can't do this, because reserved rows have none.
+func (e *eraser) expireMarks(p logic.Partition) error {
 	at, err := progressOf(p)
 	if err != nil {
 		return err
 	}
-	before := len(at.Marks)
+
+	recent, firstPage := len(at.Marks), at.FirstPage
 	for fingerprint, ms := range at.Marks {
 		if p.Now().Sub(time.UnixMilli(ms)) < MarksLast {
 			continue
 		}
-		delete(at.Marks, fingerprint)
-		if err := p.Delete(markPrefix + fingerprint); err != nil {
+		if err := e.retire(&at, p, fingerprint); err != nil {
 			return err
 		}
 	}
-	if len(at.Marks) == before {
+	if keeper, keeps := e.Processor.(Keeper); keeps {
+		keptFor, err := keeper.KeepsMarksFor(p)
+		if err == nil {
+			err = at.expirePages(p, p.Now().Add(-keptFor))
+		}
+		if err != nil {
+			return err
+		}
+	}
+
+	if len(at.Marks) == recent && at.FirstPage == firstPage {
 		return nil
 	}
 	return at.store(p)

@@ -23,6 +23,10 @@ type Progress struct {
 
 	Failed map[string]int   `json:"failed,omitempty"` // number of rows whose rewrite panicked, by request id
 	Marks  map[string]int64 `json:"marks,omitempty"`  // erasure time in Unix ms, by fingerprint; see MarkKey
+
+	// The numbers of the pages that list older marks; see Keeper.
+	FirstPage int `json:"first_page,omitempty"`
+	LastPage  int `json:"last_page,omitempty"`
 }
 
 // ParseProgress decodes the row stored under Key. An empty row means that nothing has been erased yet.
@@ -173,7 +177,7 @@ func (e *eraser) sweep(tx logic.Transaction) error {
 	}
 	e.swept = all[0].Now()
 	for _, p := range all {
-		if err := expireMarks(p); err != nil {
+		if err := e.expireMarks(p); err != nil {
 			return err
 		}
 	}
@@ -255,7 +259,7 @@ type rowChange struct {
 func (e *eraser) eraseBatch(p logic.Partition, r *Request, at *Progress, rows, bytes *int) (finished bool, err error) {
 	if at.Reached == nil {
 		for _, entity := range r.marked() {
-			if err := at.mark(p, entity, r.At); err != nil {
+			if err := e.mark(at, p, entity, r.At); err != nil {
 				return false, err
 			}
 		}
@@ -290,7 +294,7 @@ func (e *eraser) eraseBatch(p logic.Partition, r *Request, at *Progress, rows, b
 	}
 	for _, c := range changes {
 		if c.newKey != c.key {
-			if err := at.mark(p, c.key, r.At); err != nil {
+			if err := e.mark(at, p, c.key, r.At); err != nil {
 				return false, err
 			}
 		}

@@ -74,6 +74,50 @@ func TestAPanicIsCountedAndMarksExpire(t *testing.T) {
 	}
 }
 
+// keeper needs its marks for a year.
+type keeper struct{ idle }
+
+const year = 365 * 24 * time.Hour
+
+func (keeper) KeepsMarksFor(logic.Partition) (time.Duration, error) { return year, nil }
+
+func TestAKeeperRemembersCustomersAndTheirMailboxesForLonger(t *testing.T) {
+	began := time.Now()
+	m, requests := &memory{rows: map[string][]byte{}}, new(Requests)
+	group := Wrap(keeper{}, requests, func(_ logic.Partition, _ *Request, key string, row []byte) (string, []byte, error) {
+		return key, row, nil
+	})
+	commit := func(after time.Duration, open ...*Request) {
+		m.now = began.Add(after)
+		requests.Set(open)
+		group.Begin()
+		if err := group.(logic.Committer).BeforeCommit(transaction{of: m}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	var mailboxes Mailboxes
+	for i := range marksPerPage + 1 {
+		mailboxes.Own = append(mailboxes.Own, fmt.Sprint("mailbox-", i))
+	}
+	isMarked := func(entity string) bool { return m.rows[MarkKey(entity)] != nil }
+
+	commit(0, (&Request{ID: "one", Customer: "c-7", At: began}).WithMailboxes(mailboxes))
+	commit(year / 2)
+	if at, _ := ParseProgress(m.rows[Key]); len(at.Marks) > 0 || !isMarked("customer:c-7") || !isMarked("email:mailbox-0") {
+		t.Fatalf("after half a year, there are %d recent marks and %d rows", len(at.Marks), len(m.rows))
+	}
+
+	commit(year/2, &Request{ID: "again", Customer: "c-7", At: m.now})
+	commit(year + time.Hour)
+	if !isMarked("customer:c-7") || isMarked("email:mailbox-0") {
+		t.Error("after a year, only the renewed mark should be left")
+	}
+	commit(2 * year)
+	if len(m.rows) != 1 {
+		t.Errorf("after two years, %d rows are left, want only the progress", len(m.rows))
+	}
+}
+
 func TestLargeRequestIsSplitToFitInRecords(t *testing.T) {
 	var orders, cards []string
 	for i := range 20_000 {

@@ -1,21 +1,30 @@
 package ingest
 
 import (
+	"cmp"
+	"context"
 	"encoding/json/jsontext"
 	"encoding/json/v2"
+	"errors"
 	"net/http"
 	"slices"
+	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"weir/internal/support/erased"
 	"weir/processors/orders"
 	"weir/topology/event"
+	"weir/topology/retry"
 	"weir/topology/table"
 )
 
 // Orders is the view server's copy of the orders table.
 type Orders interface {
 	Erasures() (marks map[string]int64, ever bool, err error)
+	ErasedAt(fingerprint string) (ms int64, err error)
 	DeletedDays() (spans []int64, err error)
 	Get(id string) (*table.Order, int32, error)
 	Missing() bool
@@ -24,32 +33,58 @@ type Orders interface {
 // repeatable is a record of an import, a poll or a webhook. Their senders don't know whom weir has erased.
 type repeatable struct {
 	*kgo.Record
-	parser    *event.Parser
-	isHistory bool // it is from an import, or from a connection's history
+	parser     *event.Parser
+	isHistory  bool // it is from an import, or from a connection's history
+	isSentOnce bool // its sender doesn't retry
 }
 
+// How long live records wait for the table, and how often they try it. Shopify gives up on a webhook after 5 seconds.
+const (
+	tableWait  = 2 * time.Second
+	tablePause = 100 * time.Millisecond
+)
+
 // keepErased takes erased customers out of records before they are written, so that no topic, dead letter or backup has
-// them again. It costs one lookup per order, and none in a shop that has never erased anybody.
+// them again. It costs two lookups per event, and none in a shop that has never erased anybody.
 //
-// While the table can't be read, it refuses history, which its sender repeats. Live records stay as they are: refusing
-// a webhook could lose its money, and a poll that waits would delay alerts. The orders group still keeps the customer
-// out of the order, and the next erasure finds the records.
+// While the table can't be read, it refuses the records, and their sender repeats them. There are two exceptions for
+// live ones: a shop that has never erased anybody needn't wait, and refusing a record that is sent only once would lose
+// its money. The orders group still keeps the customer out of the order, and the next erasure finds such a record.
 func (g *Ingest) keepErased(records []repeatable) error {
 	if len(records) == 0 || g.Orders == nil {
 		return nil
 	}
-
 	err := g.anonymizeErased(records)
-	hasHistory := slices.ContainsFunc(records, func(r repeatable) bool { return r.isHistory })
-	if err == nil || !hasHistory || g.Orders.Missing() { // without a table, nobody has been erased
+	if err == nil || g.Orders.Missing() { // without a table, nobody has been erased
 		return nil
 	}
-	return refuse(http.StatusServiceUnavailable, "can't check history for erased customers yet; retry: %v", err)
+	if slices.ContainsFunc(records, func(r repeatable) bool { return r.isHistory }) {
+		return refuse(http.StatusServiceUnavailable, "can't check history for erased customers yet; retry: %v", err)
+	}
+
+	ctx, cancel := context.WithTimeout(context.Background(), tableWait)
+	defer cancel()
+	if !g.mayHaveErased(ctx) {
+		return nil
+	}
+	for err != nil && retry.Pause(ctx, tablePause) {
+		err = g.anonymizeErased(records)
+	}
+	if err == nil || records[0].isSentOnce {
+		return nil
+	}
+	return refuse(http.StatusServiceUnavailable, "can't check events for erased customers yet; retry: %v", err)
+}
+
+// mayHaveErased returns false if Kafka confirms that it lacks the topic that the first erasure creates.
+func (g *Ingest) mayHaveErased(ctx context.Context) bool {
+	topics, err := kadm.NewClient(g.client).ListTopics(kadm.WithAuthorizedOps(ctx), g.erasures) // bypasses the cache
+	return err != nil || !errors.Is(topics[g.erasures].Err, kerr.UnknownTopicOrPartition)
 }
 
 // anonymizeErased changes the records of erased customers. It stops at the first order that it can't read.
 func (g *Ingest) anonymizeErased(records []repeatable) error {
-	marks, ever, err := g.Orders.Erasures()
+	_, ever, err := g.Orders.Erasures()
 	if err != nil || !ever {
 		return err
 	}
@@ -67,6 +102,10 @@ func (g *Ingest) anonymizeErased(records []repeatable) error {
 			}
 			rows[ev.OrderID] = row
 		}
+		marks, err := g.markOf(ev)
+		if err != nil {
+			return err
+		}
 		o := orders.ErasedOrderOf(row, ev, marks)
 		if o == nil && ev.Type != event.OrderCreated { // it may name nobody, and follow its order in this request
 			o = unstored[ev.OrderID]
@@ -81,6 +120,21 @@ func (g *Ingest) anonymizeErased(records []repeatable) error {
 		}
 	}
 	return nil
+}
+
+// markOf returns the mark of an event's customer, if there is one, in the form of erasure.Progress.
+func (g *Ingest) markOf(ev *event.Event) (map[string]int64, error) {
+	person := erased.PersonOf(ev.CustomerID, ev.EmailHash)
+	fingerprint := cmp.Or(person.Customer, person.Email)
+	if fingerprint == "" {
+		return nil, nil
+	}
+
+	ms, err := g.Orders.ErasedAt(fingerprint)
+	if ms == 0 {
+		return nil, err
+	}
+	return map[string]int64{fingerprint: ms}, nil
 }
 
 // Anonymize applies orders.EraseEvent to the event of a record in weir's own format, and returns the new record. That
