@@ -123,7 +123,7 @@ const (
 	// The remaining kinds are for topics other than tables.
 
 	TrimConsumed     // the records that every group has read are deleted
-	TrimOnRequest    // other programs read it, so it is only trimmed with --trim-alerts; the receipt lists the rest
+	TrimPublished    // other programs read it, so it is only trimmed up to the customer's last record
 	AwaitRetention   // it isn't changed; the receipt says when the customer's records expire
 	DropRecords      // it is copied without the customer's records
 	AnonymizeRecords // it is copied with random names in place of the customer's values
@@ -147,7 +147,7 @@ func TopicErasures() (all []TopicErasure) {
 		if t.Topic == Assessments { // it may be the only link to a card that other topics mention
 			return 1
 		}
-		return map[Erasure]int{TrimConsumed: 2, TrimOnRequest: 3}[t.Erasure]
+		return map[Erasure]int{TrimConsumed: 2, TrimPublished: 3}[t.Erasure]
 	}
 	slices.SortStableFunc(all, func(a, b TopicErasure) int { return phase(a) - phase(b) })
 	return all

@@ -333,6 +333,44 @@ func TestPayerWithoutAnIDIsErasedByEmail(t *testing.T) {
 	up.neverFailed()
 }
 
+func TestGuestOrdersAndTheirAlertsAreErasedWithTheAccount(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	rules := secretFile(t, `rules: [{id: big, entity: device, on: order.created, when: total > 1.00}]`)
+	up := startUp(t, "rules: {file: "+rules+"}", "--data", filepath.Join(t.TempDir(), "shop"), "--partitions", "2")
+	for order, who := range map[string]string{
+		"home":         `"customer_id":"c-7","email_hash":"anns-home-1","client":{"device_id":"anns-device-1"}`,
+		"work":         `"customer_id":"c-7","email_hash":"anns-work-1"`,
+		"guest-home":   `"email_hash":"anns-home-1","client":{"device_id":"anns-device-1"}`,
+		"guest-work":   `"email_hash":"anns-work-1","client":{"device_id":"anns-device-2"}`,
+		"family":       `"customer_id":"c-7","email_hash":"family-1"`,
+		"spouse":       `"customer_id":"c-8","email_hash":"family-1"`,
+		"guest-family": `"email_hash":"family-1","client":{"device_id":"family-device-1"}`,
+	} {
+		up.postFor("/v1/events", fmt.Sprintf(`{"id":%q,"type":"order.created","time":%d,"order_id":%[1]q,`+
+			`"currency":"EUR","total":"10","phone":"anns-phone",%[3]s}`, order, time.Now().UnixMilli(), who), `"accepted":1`)
+	}
+	up.settled(7)
+	up.awaitAnswer("", "/v1/alerts?rule=big", `"total":3,`)
+
+	receipt := weir(t, invocation{args: []string{"forget", "email", "anns-home-1", "--brokers", up.kafka}})
+	for _, want := range []string{"the only account", "includes 2 guest orders", "another account has ordered"} {
+		if receipt.code != 0 || !strings.Contains(receipt.out, want) {
+			t.Fatalf("exit code %d, want %q in\n%s%s", receipt.code, want, receipt.out, receipt.err)
+		}
+	}
+	if places := findInTopics(t, dial(t, up.kafka), "anns-"); len(places) > 0 {
+		t.Errorf("the customer is still in %s", strings.Join(places, "\n"))
+	}
+	up.awaitAnswer("", "/v1/orders/guest-family", "family-device-1")
+
+	shared := weir(t, invocation{args: []string{"forget", "email", "family-1", "--brokers", up.kafka}})
+	if shared.code == 0 || !strings.Contains(shared.err, "c-8") {
+		t.Errorf("the shared address: exit code %d\n%s%s", shared.code, shared.out, shared.err)
+	}
+	up.neverFailed()
+}
+
 func TestErasedPaymentLosesItsCardAndStillFindsItsOrder(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()

@@ -90,7 +90,11 @@ func TestWeirRunsWithACLsThatPredateDecisions(t *testing.T) {
 	sink := start(t, "sink", config, "sink", "parquet", t.TempDir(), "--every", "1s")
 	sink.says(`msg="files (written)" part=sink table=orders`)
 	sink.says(`level=WARN.*assessments`)
-	succeeds(topology.Lists, "forget", "customer", "cus_8812ab")
+	erased := weir(t, invocation{args: []string{"forget", "customer", "cus_8812ab", "--config", file}})
+	if erased.code == 0 || !strings.Contains(erased.out, "only partly erased") ||
+		!strings.Contains(erased.err, topology.Lists) {
+		t.Errorf("weir forget: exit code %d, want a failure that names the lists\n%s%s", erased.code, erased.out, erased.err)
+	}
 	process.stop()
 	mustFail(t, "weir topics acls backup", "backup", filepath.Join(t.TempDir(), "backup"), "--config", file)
 	for _, r := range []*running{process, serve, sink} {

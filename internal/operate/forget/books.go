@@ -14,6 +14,7 @@ import (
 	"github.com/goccy/go-yaml"
 
 	"weir/configs"
+	"weir/topology/client"
 	"weir/topology/erasure"
 	"weir/topology/rule"
 	"weir/topology/rulebook"
@@ -29,10 +30,13 @@ func (j *job) book(of rulebook.Subject) step {
 			search := j.request.Search()
 			err = store.DropStandIns(ctx, func(b *rulebook.Book) bool { return len(mentionsIn(b, of, search)) > 0 })
 		}
-		if err = errors.Join(err, reportDefinitions(ctx, store, j.request.Search(), j.out)); err != nil &&
-			!errors.Is(err, rulebook.ErrMissing) {
-			j.requests.log.Warn("cannot check the "+of.String(), "error", err)
+
+		err = errors.Join(err, reportDefinitions(ctx, store, j.request.Search(), j.out))
+		switch {
+		case client.IsDenied(err):
 			j.out.Elsewhere = append(j.out.Elsewhere, Left{Where: topic, Why: "couldn't be checked or changed", How: addACLs})
+		case !errors.Is(err, rulebook.ErrMissing):
+			return err
 		}
 		return nil
 	}

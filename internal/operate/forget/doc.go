@@ -15,6 +15,7 @@
 //	stores.go      declares how files and memory are erased
 //	tables.go      sends a request and waits until every partition has applied it
 //	streams.go     finds and deletes records in weir's streams
+//	alerts.go      anonymizes or trims the topic of alerts
 //	edit.go        drops or anonymizes a single record
 //	rewrite.go     preserves other customers' records by copying them to the end of the topic
 //	transaction.go writes records atomically and fences earlier commands

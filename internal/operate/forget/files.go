@@ -32,12 +32,8 @@ func (e *eraser) files(ctx context.Context, r *erasure.Request, partitions map[s
 			return err
 		}
 	}
-	if err := e.deleteRequests(ctx); isDenied(err) {
-		out.Left = append(out.Left, Left{Where: requests,
-			Why: "erasure requests link the random name to the customer until Kafka compacts the topic",
-			How: addACLs})
-	} else if err != nil {
-		return fmt.Errorf("topic %s: %w", requests, err)
+	if err := e.finishRequests(ctx, out); err != nil {
+		return err
 	}
 	listed, err := e.adm.ListTopics(ctx)
 	if err != nil {
@@ -55,11 +51,6 @@ func (e *eraser) files(ctx context.Context, r *erasure.Request, partitions map[s
 	out.Left = append(out.Left, Left{Where: "LevelDB's MANIFEST files",
 		Why: "may contain a key with the id until weir restarts"})
 	return e.purgeTopics(ctx, r, own, out)
-}
-
-func isDenied(err error) bool {
-	return errors.Is(err, kerr.TopicAuthorizationFailed) || errors.Is(err, kerr.PolicyViolation) ||
-		errors.Is(err, kerr.InvalidConfig)
 }
 
 // purgeDatabases makes the groups and views rewrite their LevelDB files.
@@ -123,12 +114,38 @@ func (e *eraser) purgeTopics(ctx context.Context, r *erasure.Request, topics []s
 	return nil
 }
 
-// Kafka only deletes records from a topic whose cleanup.policy includes "delete".
+// Kafka only deletes records from a topic whose cleanup.policy includes "delete". Earlier versions created the request
+// topic without that.
 const (
 	deletable   = "compact,delete"
 	deleteTries = 20
 	policyDelay = 250 * time.Millisecond // time for a policy change to reach the partition's broker
 )
+
+var errFixedPolicy = errors.New("the request, which names the customer, can't be deleted, as Kafka won't change " +
+	"the topic's cleanup.policy; delete the topic while no erasure is running, and run the command again")
+
+// ensureRequests creates the request topic. One that exists may have either policy.
+func (e *eraser) ensureRequests(ctx context.Context) error {
+	spec := e.cfg.ErasuresTopic()
+	exists, err := e.exists(ctx, spec.Name)
+	if err == nil && !exists {
+		err = client.Diagnose(e.cfg.Kafka, client.EnsureTopic(ctx, e.adm, spec))
+	}
+	return err
+}
+
+// finishRequests deletes the finished requests, or says in the receipt that the ACLs don't allow it.
+func (e *eraser) finishRequests(ctx context.Context, out *Receipt) error {
+	topic := e.cfg.ErasuresTopic().Name
+	if err := e.deleteRequests(ctx); client.IsDenied(err) {
+		out.Left = append(out.Left, Left{Where: topic, How: addACLs,
+			Why: "erasure requests link the random name to the customer until Kafka compacts the topic"})
+	} else if err != nil {
+		return fmt.Errorf("topic %s: %w", topic, err)
+	}
+	return nil
+}
 
 // deleteRequests deletes finished requests from their topic. A tombstone isn't enough: a request links the customer's
 // id to the random name, and stays readable until the topic is compacted.
@@ -145,31 +162,24 @@ func (e *eraser) deleteRequests(ctx context.Context) (err error) {
 	for try := 1; ; try++ {
 		_, err = e.rewrite(ctx, e.cfg.ErasuresTopic().Name, ended)
 		if !errors.Is(err, kerr.PolicyViolation) || try == deleteTries {
-			return errors.Join(err, e.restorePolicy(ctx))
+			return err
 		}
-		if err := e.setPolicy(ctx, deletable); err != nil {
+		if err := e.allowDeleting(ctx); err != nil {
 			return err
 		}
 		retry.Pause(ctx, policyDelay)
 	}
 }
 
-// restorePolicy resets the request topic to compaction only, even if ctx is cancelled. weir rejects any other policy on
-// this topic.
-func (e *eraser) restorePolicy(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
-	defer cancel()
-	infos, err := client.Describe(ctx, e.adm, e.cfg.ErasuresTopic().Name)
-	if err != nil || infos[0].Cleanup != deletable {
-		return client.Diagnose(e.cfg.Kafka, err)
-	}
-	return e.setPolicy(ctx, string(client.Compact))
-}
-
-func (e *eraser) setPolicy(ctx context.Context, policy string) error {
-	altered, err := e.adm.AlterTopicConfigs(ctx, []kadm.AlterConfig{{Name: "cleanup.policy", Value: &policy}},
+// allowDeleting changes the policy of a request topic that is only compacted. Some services, such as MSK Serverless,
+// fix a topic's policy when it is created.
+func (e *eraser) allowDeleting(ctx context.Context) error {
+	altered, err := e.adm.AlterTopicConfigs(ctx, []kadm.AlterConfig{{Name: "cleanup.policy", Value: new(deletable)}},
 		e.cfg.ErasuresTopic().Name)
 	for _, topic := range altered {
+		if topic.Err != nil && !client.IsDenied(topic.Err) && !kerr.IsRetriable(topic.Err) {
+			return fmt.Errorf("%w (%v)", errFixedPolicy, topic.Err)
+		}
 		err = errors.Join(err, topic.Err)
 	}
 	return err

@@ -13,7 +13,6 @@ import (
 
 	"weir/topology"
 	"weir/topology/client"
-	"weir/topology/erasure"
 )
 
 // until returns a receipt entry that says when the topic's retention will remove a record written at the given time.
@@ -28,21 +27,22 @@ func (e *eraser) until(ctx context.Context, topic string, newest time.Time, why 
 
 // left lists in the receipt the data that weir can't delete now. The shared argument names the fields in which the
 // customer has the same value as other customers.
-func (e *eraser) left(ctx context.Context, shared []string, out *Receipt) {
-	marksEnd := out.Erased.Add(erasure.MarksLast)
+func (e *eraser) left(ctx context.Context, shared []string, out *Receipt) error {
 	if len(shared) > 0 {
 		out.Left = append(out.Left, Left{Where: "values shared with other people (" + strings.Join(shared, ", ") + ")",
 			Why: "kept in their data, and in this customer's orders if a metric uses them, until those expire"})
 	}
 	out.Left = append(out.Left,
-		Left{Where: "hashes of the erased ids in the tables", Why: "for `weir sink parquet`", Until: &marksEnd},
+		Left{Where: "hashes of the erased ids in the tables",
+			Why: "they keep imports from bringing the customer back, for as long as orders are kept (facts.retention)"},
 		Left{Where: "hashes in distinct counts", Why: "until their metric and feature windows end"},
 		Left{Where: "audit records that contain part of the id",
 			Why: "such as searches for it; until access.audit_retention ends"},
 		Left{Where: "values that weir can no longer trace to the customer",
 			Why: "from expired orders, dry runs or custom fields of account events; " +
 				"kept in alerts, metrics and the audit log until those expire"})
-	if e.exists(ctx, e.cfg.Names().In(topology.TableAliases)) {
+	hasAliases, err := e.exists(ctx, e.cfg.Names().In(topology.TableAliases))
+	if hasAliases {
 		out.Left = append(out.Left, Left{Where: "events waiting for their order",
 			Why: "their customer isn't known yet; after " + e.cfg.Aliases.WaitingTime.String() +
 				" they become dead letters",
@@ -53,13 +53,15 @@ func (e *eraser) left(ctx context.Context, shared []string, out *Receipt) {
 			"such an address also stays in marks and comments",
 		How: "`weir forget email ADDRESS`"})
 	reportStores(out)
+	return err
 }
 
 // exists reports whether this Kafka user can see a topic. It lists all topics, because brokers log a denial if asked
 // for a hidden one by name.
-func (e *eraser) exists(ctx context.Context, topic string) bool {
+func (e *eraser) exists(ctx context.Context, topic string) (bool, error) {
 	all, err := e.adm.ListTopics(kadm.WithAuthorizedOps(ctx)) // bypasses the client's metadata cache
-	return err == nil && all.Has(topic)
+	_, isListed := all[topic]
+	return isListed, client.Diagnose(e.cfg.Kafka, err)
 }
 
 // reportFiles lists in the receipt the deleted data that remains in Kafka's and weir's files. Topics with the same time

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"weir/topology/broker"
+	"weir/topology/client"
 	"weir/topology/retry"
 	"weir/views/doctor"
 	"weir/views/lists"
@@ -23,7 +24,7 @@ func (j *job) lists(ctx context.Context, topic string) error {
 	if err == nil {
 		done, err = store.Erase(ctx, r, j.options.KeepLists)
 	}
-	if isDenied(err) {
+	if client.IsDenied(err) {
 		j.out.Elsewhere = append(j.out.Elsewhere, Left{Where: topic, Why: "couldn't be checked or changed", How: addACLs})
 		return nil
 	} else if err != nil {

@@ -25,14 +25,14 @@ var errBusy = errors.New("another `weir forget` is still running; run this comma
 // commands join one consumer group, and the one that is assigned the topic's only partition holds the lock. The
 // returned function releases it.
 func (e *eraser) lock(ctx context.Context, log *slog.Logger) (done func(), err error) {
-	spec := e.cfg.ErasuresTopic()
-	if err := client.EnsureTopic(ctx, e.adm, spec); err != nil {
-		return nil, client.Diagnose(e.cfg.Kafka, err)
+	if err := e.ensureRequests(ctx); err != nil {
+		return nil, err
 	}
+	topic := e.cfg.ErasuresTopic().Name
 	decided, decide := context.WithCancelCause(ctx)
 	defer decide(nil)
 	waits := false
-	cl, err := e.cfg.Kafka.Client(kgo.ConsumerGroup(e.cfg.Names().In(command)), kgo.ConsumeTopics(spec.Name),
+	cl, err := e.cfg.Kafka.Client(kgo.ConsumerGroup(e.cfg.Names().In(command)), kgo.ConsumeTopics(topic),
 		kgo.Balancers(kgo.CooperativeStickyBalancer()), // the current owner keeps the partition
 		kgo.DisableAutoCommit(), kgo.ConsumeResetOffset(kgo.NewOffset().AtEnd()),
 		kgo.SessionTimeout(sessionTimeout), kgo.HeartbeatInterval(time.Second),

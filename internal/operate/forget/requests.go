@@ -22,8 +22,9 @@ type Requests struct {
 
 // Open returns an empty set of requests. Call Run to fill it.
 func Open(cfg *configs.Config, log *slog.Logger) *Requests {
-	r := &Requests{log: log,
-		topic: compacted.NewMap[*erasure.Request](cfg.Kafka, cfg.ErasuresTopic(), "erasure requests", log)}
+	spec := cfg.ErasuresTopic()
+	spec.Cleanup = "" // writes accept any policy; see eraser.ensureRequests
+	r := &Requests{log: log, topic: compacted.NewMap[*erasure.Request](cfg.Kafka, spec, "erasure requests", log)}
 	r.topic.Decode = func(id string, value []byte) (*erasure.Request, error) {
 		one, err := erasure.Parse(value)
 		if err == nil && one.ID != id {

@@ -33,9 +33,9 @@ type Options struct {
 	By string
 	// ByEmail means that the customer is named by an email address or hash.
 	ByEmail bool
-	// TrimAlerts deletes the customer's records from the alerts topic immediately. Kafka can only do that by deleting
-	// all older records too.
-	TrimAlerts bool
+	// KeepAlerts leaves the customer's records in the alerts topic on Kafka, which can only delete them together with
+	// all older records.
+	KeepAlerts bool
 	// KeepLists leaves the customer in rule lists, such as a list of blocked cards.
 	KeepLists bool
 }
@@ -48,19 +48,15 @@ func Run(ctx context.Context, cfg *configs.Config, customer string, o Options, l
 	}
 	defer cl.Close()
 	e := &eraser{cfg: cfg, cl: cl, adm: kadm.NewClient(cl), requests: Open(cfg, log)}
-	if o.TrimAlerts {
-		if err := e.checkGroupsVisible(ctx); err != nil {
-			return nil, err
-		}
-	}
-	if err := e.restorePolicy(ctx); err != nil {
-		return nil, err
-	}
 	done, err := e.lock(ctx, log)
 	if err != nil {
 		return nil, err
 	}
 	defer done()
+	cannotWrite := client.Diagnose(cfg.Kafka, e.open(ctx)) // the tables are erased anyway
+	if cannotWrite == nil {
+		defer e.writer.Close()
+	}
 	partitions, err := e.partitions(ctx)
 	if err != nil {
 		return nil, err
@@ -104,17 +100,26 @@ func Run(ctx context.Context, cfg *configs.Config, customer string, o Options, l
 			out.Changed = append(out.Changed, Changed{table, count, "rows changed or deleted"})
 		}
 	}
-	if err = client.Diagnose(cfg.Kafka, e.open(ctx)); err == nil {
-		defer e.writer.Close()
-		err = (&job{e, r, o, out}).topics(ctx)
-		err = errors.Join(err, e.reportComments(ctx, r, out), e.sources(ctx, r, out), e.files(ctx, r, partitions, out),
-			e.reportOrderIDs(ctx, r, out), e.reportGuests(ctx, r, out))
-		e.left(ctx, shared, out)
+	err = cannotWrite
+	if err == nil {
+		err = (&job{e, r, o, out}).finish(ctx, partitions, shared)
 	}
 	if err != nil {
 		out.Unfinished = err.Error()
 	}
 	return out, err
+}
+
+// finish erases what the groups don't, and completes the receipt. A failed step doesn't stop the others.
+func (j *job) finish(ctx context.Context, partitions map[string]int32, shared []string) error {
+	r, out := j.request, j.out
+	err := errors.Join(j.topics(ctx), j.reportComments(ctx, r, out), j.sources(ctx, r, out), j.reportGuests(ctx, r, out))
+	if err == nil {
+		err = j.files(ctx, r, partitions, out)
+	} else { // the next run needs the earlier versions of the rows to find the customer's values
+		err = errors.Join(err, j.finishRequests(ctx, out))
+	}
+	return errors.Join(err, j.reportOrderIDs(ctx, r, out), j.left(ctx, shared, out), denied(out))
 }
 
 func (o Options) request(customer string, partitions []int32) (*erasure.Request, error) {
@@ -127,20 +132,6 @@ func (o Options) request(customer string, partitions []int32) (*erasure.Request,
 	}
 	// Keep an address too: dead letters may contain it.
 	return erasure.NewByEmail(append(hashes, customer), o.By, time.Now(), partitions...)
-}
-
-// checkGroupsVisible returns an error unless the Kafka user can see every consumer group. Without that, trimming the
-// alerts topic could delete records that a hidden group hasn't read.
-func (e *eraser) checkGroupsVisible(ctx context.Context) error {
-	missing, err := client.MissingACLs(ctx, e.adm, []client.ACL{configs.AllGroups})
-	if err != nil {
-		return client.Diagnose(e.cfg.Kafka, err)
-	}
-	if len(missing) > 0 {
-		return errors.New("--trim-alerts could delete alerts that other programs haven't read, because this Kafka user " +
-			"can't see their groups; add the ACLs that `weir topics acls forget` prints")
-	}
-	return nil
 }
 
 // removeStaleRequests removes the requests that an interrupted command left behind.

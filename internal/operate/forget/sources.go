@@ -30,7 +30,11 @@ func (e *eraser) sources(ctx context.Context, r *erasure.Request, out *Receipt) 
 	}
 	hasAccounts := slices.ContainsFunc(inputs, func(in configs.Input) bool { return in.Topic == topology.Accounts })
 	isEmbedded := doctor.UsesEmbedded(ctx, e.cfg.Kafka, e.cl)
-	if !hasAccounts && e.exists(ctx, topology.Accounts) { // the demo shop writes it
+	hasDemoAccounts, err := e.exists(ctx, topology.Accounts) // the demo shop writes it
+	if err != nil {
+		return err
+	}
+	if !hasAccounts && hasDemoAccounts {
 		inputs = append(inputs,
 			configs.Input{Topic: topology.Accounts, Shape: configs.Canonical, Parser: event.Canonical()})
 	}
@@ -99,7 +103,11 @@ func (e *eraser) anonymizeSources(ctx context.Context, r *erasure.Request, input
 		}
 	}
 	for _, in := range inputs {
-		if !e.exists(ctx, in.Topic) || slices.Contains(foreign, in.Topic) {
+		exists, err := e.exists(ctx, in.Topic)
+		if err != nil {
+			return nil, err
+		}
+		if !exists || slices.Contains(foreign, in.Topic) {
 			continue
 		}
 		records, err := e.replaceInPlace(ctx, in.Topic, s.edit(in.Parser.ByReference()))
@@ -138,7 +146,20 @@ func (e *eraser) replaceInPlace(ctx context.Context, topic string, edit edit) (r
 	if err := broker.Purge(ctx, e.cl, topic); err != nil && !errors.Is(err, broker.ErrSharedBatch) { // see Replace
 		return 0, err
 	}
-	return found.records, nil
+	if found.records == 0 {
+		return 0, nil
+	}
+
+	left, err := e.find(ctx, topic, func(record *kgo.Record) *kgo.Record {
+		if record.Offset >= found.last[record.Partition] { // it has arrived since
+			return record
+		}
+		return edit(record)
+	})
+	if err == nil && left.records > 0 {
+		err = fmt.Errorf("the broker still returns %d of the customer's records; run the command again", left.records)
+	}
+	return found.records - left.records, err
 }
 
 // sourceEraser decides which records of the source topics to anonymize.

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"math"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -34,11 +35,26 @@ func (e *eraser) spans(ctx context.Context, topic string) (map[int32]client.Span
 	return client.Spans(ctx, e.adm, topic, math.MaxInt64)
 }
 
+// settledSpans is like spans, but first waits for the open transactions, which hide the records that follow them.
+func (e *eraser) settledSpans(ctx context.Context, topic string) (map[int32]client.Span, error) {
+	starts, ends, err := client.SettledBounds(ctx, e.adm, topic)
+	if err != nil {
+		return nil, err
+	}
+	return client.NewestSpans(topic, starts, ends, math.MaxInt64)
+}
+
 // find scans a topic for records that the given edit would change. A missing topic has no matches.
 func (e *eraser) find(ctx context.Context, topic string, edit edit) (f matches, err error) {
 	spans, err := e.spans(ctx, topic)
-	if errors.Is(err, kerr.UnknownTopicOrPartition) {
-		return f, nil
+	if errors.Is(err, kerr.UnknownTopicOrPartition) { // a broker also says that of a partition that has just moved
+		if exists, failed := e.exists(ctx, topic); !exists {
+			return f, failed
+		}
+		err = nil
+	}
+	if err == nil {
+		spans, err = e.settledSpans(ctx, topic)
 	}
 	for err == nil {
 		began := spans
@@ -105,20 +121,25 @@ func (e *eraser) trim(ctx context.Context, topic string, upTo offsets) error {
 	if err != nil {
 		return err
 	}
-	if upTo == nil {
-		return e.cut(ctx, topic, read)
+	spans, err := e.spans(ctx, topic)
+	if err != nil && len(read)+len(upTo) > 0 {
+		return err
 	}
-	cut := maps.Clone(upTo)
-	for p, at := range read {
-		if _, ok := cut[p]; ok {
+
+	cut := read
+	if upTo != nil {
+		cut = maps.Clone(upTo)
+		for p, at := range read {
 			cut[p] = min(cut[p], at)
 		}
 	}
+	maps.DeleteFunc(cut, func(p int32, at int64) bool { return at <= spans[p].From })
 	return e.cut(ctx, topic, cut)
 }
 
-// consumed returns the lowest committed offset of any consumer group, for each partition. It asks only about this
-// topic, because brokers log a denial for every other one that a group reads and this Kafka user can't see.
+// consumed returns the lowest committed offset of any consumer group, for each partition. That is 0 if a group reads the
+// topic, but hasn't committed in the partition. It asks only about this topic, because brokers log a denial for every
+// other one that a group reads and this Kafka user can't see.
 func (e *eraser) consumed(ctx context.Context, topic string) (offsets, error) {
 	groups, err := e.adm.ListGroups(ctx)
 	if err != nil || len(groups) == 0 {
@@ -128,6 +149,11 @@ func (e *eraser) consumed(ctx context.Context, topic string) (offsets, error) {
 	if err != nil {
 		return nil, err
 	}
+	described, err := e.adm.DescribeGroups(ctx, groups.Groups()...)
+	if err != nil {
+		return nil, err
+	}
+
 	req := kmsg.NewPtrOffsetFetchRequest()
 	for _, name := range groups.Groups() {
 		group := kmsg.NewOffsetFetchRequestGroup()
@@ -143,16 +169,27 @@ func (e *eraser) consumed(ctx context.Context, topic string) (offsets, error) {
 	read := offsets{}
 	for _, group := range resp.Groups {
 		err := kerr.ErrorForCode(group.ErrorCode)
+		committed := offsets{}
 		for _, t := range group.Topics {
 			for _, p := range t.Partitions {
 				err = cmp.Or(err, kerr.ErrorForCode(p.ErrorCode))
-				if least, ok := read[p.Partition]; p.Offset >= 0 && (!ok || p.Offset < least) {
-					read[p.Partition] = p.Offset
+				if p.Offset >= 0 {
+					committed[p.Partition] = p.Offset
 				}
 			}
 		}
 		if err != nil {
 			return nil, fmt.Errorf("group %s: %w", group.Group, err)
+		}
+
+		members := described[group.Group]
+		if len(committed) == 0 && !slices.Contains(members.JoinTopics(), topic) {
+			continue
+		}
+		for p := range topics[topic].Partitions {
+			if least, ok := read[p]; !ok || committed[p] < least {
+				read[p] = committed[p]
+			}
 		}
 	}
 	return read, nil
@@ -190,5 +227,13 @@ func (e *eraser) cut(ctx context.Context, topic string, upTo offsets) error {
 	if err == nil {
 		err = deleted.Error()
 	}
-	return err
+	if err != nil {
+		return err
+	}
+	for p, at := range upTo {
+		if answer, ok := deleted.Lookup(topic, p); !ok || answer.LowWatermark < at {
+			return fmt.Errorf("the broker didn't confirm that partition %d now starts at offset %d", p, at)
+		}
+	}
+	return nil
 }

@@ -491,8 +491,8 @@ func TestTrimmingAlertsRequiresSeeingAllGroups(t *testing.T) {
 		}
 		defer cl.Close()
 		e.adm = kadm.NewClient(cl)
-		if err := e.checkGroupsVisible(t.Context()); (err == nil) != sees {
-			t.Errorf("%s: %v", user, err)
+		if got, err := e.seesAllGroups(t.Context()); err != nil || got != sees {
+			t.Errorf("%s sees all groups: %t, %v", user, got, err)
 		}
 	}
 }

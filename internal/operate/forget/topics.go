@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -49,7 +50,7 @@ func (j *job) stepFor(t topology.TopicErasure) step {
 		return func(context.Context, string) error { return nil } // see eraser.erase and eraser.files
 	case topology.TrimConsumed:
 		return func(ctx context.Context, topic string) error { return j.trimStream(ctx, topic, matches{}) }
-	case topology.TrimOnRequest:
+	case topology.TrimPublished:
 		return j.published
 	case topology.AwaitRetention:
 		return j.ifAllowed(j.reportRecords)
@@ -69,6 +70,20 @@ func (j *job) stepFor(t topology.TopicErasure) step {
 }
 
 const addACLs = "add the ACLs that `weir topics acls forget` prints, and run the command again"
+
+// denied returns an error that names the places which the Kafka user's ACLs kept from being erased, or nil.
+func denied(out *Receipt) error {
+	var places []string
+	for _, l := range slices.Concat(out.Left, out.Elsewhere) {
+		if l.How == addACLs {
+			places = append(places, l.Where)
+		}
+	}
+	if len(places) == 0 {
+		return nil
+	}
+	return fmt.Errorf("the customer may still be in %s; %s", strings.Join(places, ", "), addACLs)
+}
 
 // ifAllowed lists a topic in the receipt if access is denied, because the ACLs of earlier versions don't cover it.
 func (j *job) ifAllowed(erase step) step {
@@ -108,17 +123,6 @@ func (j *job) rewriting(edit edit, what string) step {
 func (j *job) reportRecords(ctx context.Context, topic string) error {
 	found, err := j.find(ctx, topic, dropMentions(j.request))
 	j.expiring(ctx, topic, found, "that other programs may read")
-	return err
-}
-
-// published trims a topic only on request, because other programs may need its older records.
-func (j *job) published(ctx context.Context, topic string) error {
-	found, err := j.find(ctx, topic, dropMentions(j.request))
-	if err == nil && found.records > 0 && j.options.TrimAlerts {
-		return j.trimStream(ctx, topic, found)
-	}
-	j.expiring(ctx, topic, found,
-		"that other programs may read (--trim-alerts deletes them now, along with all older records)")
 	return err
 }
 

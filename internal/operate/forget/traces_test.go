@@ -1,6 +1,7 @@
 package forget
 
 import (
+	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
@@ -208,6 +209,9 @@ func TestRequestsAreDeletedFromACompactedTopic(t *testing.T) {
 	defer cl.Close()
 	e := (&eraser{cfg: cfg, adm: kadm.NewClient(cl)}).another(t)
 	e.requests = Open(cfg, slog.New(slog.DiscardHandler))
+	if err := cluster.CreateTopic(topology.Erasures, 1, map[string]string{"cleanup.policy": "compact"}); err != nil {
+		t.Fatal(err)
+	}
 	for _, customer := range []string{"ended", "under-way"} {
 		r := &erasure.Request{ID: customer, Customer: customer, Stand: "NAME"}
 		if err := e.requests.put(t.Context(), r); err != nil {
@@ -232,7 +236,7 @@ func TestRequestsAreDeletedFromACompactedTopic(t *testing.T) {
 		if request != nil {
 			left = append(left, id)
 		}
-	}); err != nil || !slices.Equal(left, []string{"under-way"}) || policy() != "compact" {
+	}); err != nil || !slices.Equal(left, []string{"under-way"}) || policy() != deletable {
 		t.Errorf("the topic has %v and cleanup.policy=%s: %v", left, policy(), err)
 	}
 
@@ -300,5 +304,49 @@ func TestValuesThatOnlyAnImportsJournalHasAreFound(t *testing.T) {
 	got := fmt.Sprint(r.Traces.Orders, slices.Sorted(maps.Keys(r.Traces.Names)))
 	if want := "[o-2] [ip:192.0.2.1 ip:192.0.2.2]"; got != want {
 		t.Errorf("found %s, want %s", got, want)
+	}
+}
+
+// MSK Serverless accepts a cleanup.policy only when a topic is created.
+func TestRequestsAreDeletedWhereThePolicyIsFixed(t *testing.T) {
+	for policy, want := range map[string]error{"": nil, "compact": errFixedPolicy} {
+		cluster, err := kfake.NewCluster(kfake.NumBrokers(1))
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer cluster.Close()
+		cluster.ControlKey(kmsg.IncrementalAlterConfigs.Int16(), func(req kmsg.Request) (kmsg.Response, error, bool) {
+			cluster.KeepControl()
+			resp := req.ResponseKind().(*kmsg.IncrementalAlterConfigsResponse)
+			resp.Resources = []kmsg.IncrementalAlterConfigsResponseResource{{ResourceName: topology.Erasures,
+				ResourceType: kmsg.ConfigResourceTypeTopic, ErrorCode: kerr.InvalidConfig.Code}}
+			return resp, nil, true
+		})
+		cluster.ControlKey(kmsg.DeleteRecords.Int16(), func(req kmsg.Request) (kmsg.Response, error, bool) {
+			cluster.KeepControl()
+			resp := req.ResponseKind().(*kmsg.DeleteRecordsResponse)
+			resp.Topics = []kmsg.DeleteRecordsResponseTopic{{Topic: topology.Erasures,
+				Partitions: []kmsg.DeleteRecordsResponseTopicPartition{{ErrorCode: kerr.PolicyViolation.Code}}}}
+			return resp, nil, *cluster.TopicInfo(topology.Erasures).Configs["cleanup.policy"] != deletable
+		})
+		cfg := &configs.Config{Kafka: client.Config{Brokers: cluster.ListenAddrs()}}
+		cl, err := cfg.Kafka.Client()
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer cl.Close()
+		e := (&eraser{cfg: cfg, cl: cl, adm: kadm.NewClient(cl)}).another(t)
+		e.requests = Open(cfg, slog.New(slog.DiscardHandler))
+		if policy != "" { // an earlier version created the topic
+			err = cluster.CreateTopic(topology.Erasures, 1, map[string]string{"cleanup.policy": policy})
+		}
+
+		ctx, r := t.Context(), &erasure.Request{ID: "one", Customer: "c-7", Stand: "NAME"}
+		if err := errors.Join(err, e.ensureRequests(ctx), e.requests.put(ctx, r), e.requests.remove(ctx, r.ID)); err != nil {
+			t.Fatal(err)
+		}
+		if err := e.finishRequests(ctx, new(Receipt)); !errors.Is(err, want) {
+			t.Errorf("with the policy %q, error = %v, want %v", policy, err, want)
+		}
 	}
 }
