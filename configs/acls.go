@@ -134,7 +134,7 @@ func (a *acls) forget() {
 			a.Allow(client.TopicACL, topic, client.OpRead, client.OpDescribeConfigs)
 		case topology.ReplaceValues, topology.AmendRevisions:
 			a.Allow(client.TopicACL, topic, client.OpRead, client.OpWrite, client.OpDescribeConfigs)
-		case topology.TrimConsumed, topology.TrimOnRequest, topology.DropRecords, topology.AnonymizeRecords:
+		case topology.TrimConsumed, topology.TrimPublished, topology.DropRecords, topology.AnonymizeRecords:
 			a.Allow(client.TopicACL, topic, client.OpRead, client.OpWrite, client.OpDelete, client.OpDescribeConfigs)
 		case topology.DeleteRequests:
 			a.Allow(client.TopicACL, topic, client.OpCreate, client.OpRead, client.OpWrite, client.OpDelete,

@@ -164,7 +164,7 @@ func topicTable(t *testing.T) string {
 	conditions := map[topology.Condition]string{topology.WithAliases: " (with aliases)",
 		topology.WithSignIn: " (with sign-in)", topology.WithHolds: " (with holds)"}
 	erasures := map[topology.Erasure]string{topology.NoPersonalData: "-", topology.PurgeFiles: "expires",
-		topology.AwaitRetention: "expires", topology.TrimConsumed: "trimmed", topology.TrimOnRequest: "`--trim-alerts`",
+		topology.AwaitRetention: "expires", topology.TrimConsumed: "trimmed", topology.TrimPublished: "trimmed",
 		topology.DropRecords: "deleted", topology.DeleteRequests: "deleted"}
 	backups := map[topology.Backup]string{topology.Saved: "saved", topology.NotSaved: "-"}
 	upgrades := map[topology.Upgrade]string{topology.NotCopied: "-", topology.Copied: "copied",

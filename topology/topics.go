@@ -115,7 +115,7 @@ var topics = []OwnTopic{
 		Created:       Optional, users: users{process: read | write | inspect, serve: maintain | inspect},
 		Erasure: NoPersonalData, Backup: NotSaved, Upgrade: NotCopied},
 
-	{Name: Erasures, Purpose: "customers being erased", Cleanup: client.Compact,
+	{Name: Erasures, Purpose: "customers being erased", Cleanup: client.Compact + "," + client.Delete,
 		Created: ByCommand, users: users{process: read},
 		Erasure: DeleteRequests, Backup: Saved, Upgrade: NotCopied},
 	{Name: RestoreUnfinished, Purpose: "exists during a restore", Cleanup: client.Delete,
@@ -189,7 +189,7 @@ func OwnTopics() (all []OwnTopic) {
 		case name == References:
 			t.Created, t.When = ForSources, WithAliases
 		case slices.Contains(PublishedStreams(), name):
-			t.Purpose, t.Erasure, t.Backup = "output for other programs", TrimOnRequest, NotSaved
+			t.Purpose, t.Erasure, t.Backup = "output for other programs", TrimPublished, NotSaved
 		}
 		all = append(all, t)
 	}

@@ -75,7 +75,7 @@ func TestAssessmentsAreErasedAfterTheOtherStores(t *testing.T) {
 	all := TopicErasures()
 	i := slices.IndexFunc(all, func(e TopicErasure) bool { return e.Topic == Assessments })
 	for j, e := range all {
-		if isStream := e.Erasure == TrimConsumed || e.Erasure == TrimOnRequest; isStream != (j > i) {
+		if isStream := e.Erasure == TrimConsumed || e.Erasure == TrimPublished; isStream != (j > i) {
 			t.Errorf("%s is on the wrong side of the assessments", e.Topic)
 		}
 	}
