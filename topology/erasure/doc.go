@@ -14,5 +14,6 @@
 //	message.go   replaces personal data in findings
 //	processor.go adds erasure to a group's processor
 //	mark.go      hashes that let sinks find out who was erased
+//	kept.go      keeps those hashes for as long as an import could bring the customer back
 //	copied.go    the header on records that were copied so that older ones could be deleted
 package erasure

@@ -24,6 +24,7 @@
 // CloudEvent (cloudevent.go) takes a record out of the envelope of CloudEvents, before a Parser reads it.
 //
 // Unread (unread.go) names the places of a record that a Parser does not read, for reports on samples.
+// Pruned (prune.go) removes them.
 //
 // The shop's own fields are attributes: attribute.go has their declarations, which hold for the whole process, and
 // attribute_read.go reads their values. An Enricher adds those that follow from other fields.

@@ -66,7 +66,7 @@ func (s *Parser) parse(f *eventFile, record jsonfile.Record) (topic string, ok b
 	switch {
 	case cause == nil:
 		s.Taken++
-		s.value = by.Parser.Redact(record.Data)
+		s.value = ingest.Stored(by, record.Data)
 		if s.event.LooksGrouped {
 			s.grouped++
 		}

@@ -12,6 +12,7 @@
 //	sources.go  chooses the source topic for a record
 //	expand.go   splits webhooks and multi-event records into single events
 //	erased.go   keeps erased customers out of imports, polls and webhooks
+//	stored.go   what is left of a record in a source topic
 //	write.go    writes to Kafka and waits for the acknowledgements
 //	queue.go    writes a checkout's events without waiting
 //	producer.go writes the events of `weir replay`, `weir generate` and the demo shop

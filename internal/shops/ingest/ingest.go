@@ -40,6 +40,7 @@ type Ingest struct {
 	fields     []string // record paths that any source reads
 	memory     *semaphore.Weighted
 	ackTimeout time.Duration // how long to wait for Kafka's acknowledgement
+	erasures   string        // the topic of erasure requests
 
 	queued   queued
 	webhooks *webhooks
@@ -56,6 +57,7 @@ func New(cfg *configs.Config, inputs []configs.Input, cl *kgo.Client, registry *
 	g := &Ingest{kafka: cfg.Kafka, client: cl, sources: NewSources(cfg, inputs),
 		memory: semaphore.NewWeighted(maxMemory), ackTimeout: defaultAckTimeout}
 	g.fields = g.sources.Fields()
+	g.erasures = cfg.ErasuresTopic().Name
 	g.posted = counter(registry, "weir_posted_events_total", "Events sent to POST /v1/events. "+
 		"The outcome \"rejected\" counts entire requests instead of events.", "outcome")
 	var err error
@@ -163,11 +165,11 @@ func (s *Sources) route(records []jsonfile.Record, now event.UnixMilli) *routed 
 		switch {
 		case cause == nil:
 			out.records = append(out.records, &kgo.Record{Topic: topic, Key: []byte(e.Key()),
-				Value: by.Parser.Redact(record.Data)})
+				Value: Stored(by, record.Data)})
 			out.indexes = append(out.indexes, i)
 			if by.Shape == configs.Canonical && (s.Invalid != "" || e.SnapshotAt != 0 || e.ImportedAt != 0) {
 				out.repeatable = append(out.repeatable, repeatable{Record: out.records[len(out.records)-1],
-					parser: by.Parser, isHistory: e.ImportedAt != 0})
+					parser: by.Parser, isHistory: e.ImportedAt != 0, isSentOnce: s.isSentOnce})
 			}
 		case errors.Is(cause, event.ErrIgnored):
 			out.ignored++

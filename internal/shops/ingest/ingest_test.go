@@ -142,7 +142,7 @@ func zstandard(w io.Writer) io.WriteCloser {
 }
 
 const (
-	order    = `{"id":"e-1","type":"order.created","time":1769850900,"order_id":"o-1","customer_id":"c-7","gift":true}`
+	order    = `{"id":"e-1","type":"order.created","time":1769850900,"order_id":"o-1","customer_id":"c-7"}`
 	payment  = `{"id":"e-2","type":"payment.captured","time":1769850940,"order_id":"o-1","amount":"1","currency":"EUR"}`
 	shipment = `{"id":"e-3","type":"shipment.dispatched","time":1769851000,"order_id":"o-2","shipment_id":"s-1"}`
 )
@@ -276,8 +276,8 @@ func TestRecordsWithSeveralEvents(t *testing.T) {
 // An invalid event is reported with its index, its id and advice. The other events in the request are still written.
 func TestInvalidEventsAreRejectedIndividually(t *testing.T) {
 	s := open(t)
-	long := strings.Repeat("x", 1_020_000)
-	huge := `{"id":"huge","type":"order.created","time":1769850900,"order_id":"o-9","x":"` + long + `"}`
+	long := strings.Repeat(" ", 1_020_000)
+	huge := `{"id":"huge","type":"order.created","time":1769850900,"order_id":"o-9"` + long + `}`
 	deep := `{"id":"deep","x":` + strings.Repeat("[", 200) + strings.Repeat("]", 200) + `}`
 	soon := time.Now().Add(time.Hour).Unix()
 	later := fmt.Sprintf(`{"id":"later","type":"order.created","time":%d,"order_id":"o-9"}`, soon)

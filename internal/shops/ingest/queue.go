@@ -36,7 +36,7 @@ func (g *Ingest) Send(events [][]byte) error {
 			g.posted.WithLabelValues("lost").Add(float64(len(events) - i))
 			return err
 		}
-		record := &kgo.Record{Topic: topic, Key: []byte(e.Key()), Value: by.Parser.Redact(data)}
+		record := &kgo.Record{Topic: topic, Key: []byte(e.Key()), Value: Stored(by, data)}
 		done := g.queued.add(strings.Clone(e.OrderID))
 		g.client.TryProduce(context.Background(), record, func(_ *kgo.Record, err error) { // the client has a timeout
 			done()

@@ -29,6 +29,8 @@ type Sources struct {
 	providers *configs.Providers
 
 	isOfFirst bool // the records come from a file that is named after the first source; see ForFile
+
+	isSentOnce bool // the records' sender doesn't retry; see keepErased
 }
 
 // NewSources returns the configured sources. The inputs must come from cfg.Inputs.

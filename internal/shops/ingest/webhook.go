@@ -119,7 +119,9 @@ func (g *Ingest) takeWebhook(r *http.Request, name string) (*bodies.EventsReceip
 		}
 	}
 	var delivery provider.Delivery
-	receipt, err := g.take(r, w.memory, &w.sources, func(r *http.Request) (records []jsonfile.Record, err error) {
+	sources := w.sources
+	sources.isSentOnce = name == "woocommerce"
+	receipt, err := g.take(r, w.memory, &sources, func(r *http.Request) (records []jsonfile.Record, err error) {
 		body, err := readBody(r)
 		if err != nil {
 			return nil, err
