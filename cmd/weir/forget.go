@@ -21,9 +21,8 @@ func newForget(sys system) *cobra.Command {
 receipt. That includes their guest orders, unless another account has the same email address. Orders
 and totals are kept: the customer's id is replaced with a random name that can't be traced back.`,
 			`The processor groups do the work, so they must be running. With weir up, source topics in weir's
-own format are erased too. The receipt lists the others. Delete the customer from your shop first and
-wait until weir has caught up, because later events bring the customer back. It is safe to run the
-command again.`),
+own format are erased too. The receipt lists the others. Delete the customer from your shop first,
+because later events bring the customer back. It is safe to run the command again.`),
 		Example: `  weir forget customer c-7 > receipt.txt
   weir forget customer c-7 --format json`,
 	})

@@ -351,7 +351,7 @@ func TestGuestOrdersAndTheirAlertsAreErasedWithTheAccount(t *testing.T) {
 			`"currency":"EUR","total":"10","phone":"anns-phone",%[3]s}`, order, time.Now().UnixMilli(), who), `"accepted":1`)
 	}
 	up.settled(7)
-	up.awaitAnswer("", "/v1/alerts?rule=big", `"total":3,`)
+	up.awaitAnswer("", "/v1/alerts?rule=big", `"total":6,`)
 
 	receipt := weir(t, invocation{args: []string{"forget", "email", "anns-home-1", "--brokers", up.kafka}})
 	for _, want := range []string{"the only account", "includes 2 guest orders", "another account has ordered"} {

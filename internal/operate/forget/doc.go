@@ -7,6 +7,7 @@
 //	requests.go    follows the erasure requests, which the groups apply
 //	run.go         runs the steps in order
 //	lock.go        lets only one command run at a time
+//	backlog.go     waits until the orders group has read the events that were sent before
 //	traces.go      finds the customer's orders, cards, addresses and custom fields
 //	guests.go      finds the mailboxes whose guest orders count as the customer's
 //	orderids.go    renames the orders whose id an import made from the customer

@@ -72,6 +72,9 @@ func Run(ctx context.Context, cfg *configs.Config, customer string, o Options, l
 	if err != nil {
 		return nil, err
 	}
+	if err := e.awaitBacklog(ctx); err != nil {
+		return nil, err
+	}
 	if o.ByEmail {
 		r, err = e.asAccount(ctx, r, counts)
 		if err != nil {
@@ -87,7 +90,10 @@ func Run(ctx context.Context, cfg *configs.Config, customer string, o Options, l
 		if unchecked, err = e.addAliases(ctx, r, partitions); err != nil {
 			return err
 		}
-		return e.erase(ctx, r, partitions, changed)
+		if err := e.erase(ctx, r, partitions, changed); err != nil {
+			return err
+		}
+		return e.awaitBacklog(ctx) // the groups may only have started meanwhile
 	})
 	if err != nil {
 		return nil, err
