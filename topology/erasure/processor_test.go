@@ -103,7 +103,8 @@ func TestAKeeperRemembersCustomersAndTheirMailboxesForLonger(t *testing.T) {
 
 	commit(0, (&Request{ID: "one", Customer: "c-7", At: began}).WithMailboxes(mailboxes))
 	commit(year / 2)
-	if at, _ := ParseProgress(m.rows[Key]); len(at.Marks) > 0 || !isMarked("customer:c-7") || !isMarked("email:mailbox-0") {
+	at, _ := ParseProgress(m.rows[Key])
+	if len(at.Marks) > 0 || !isMarked("customer:c-7") || !isMarked("email:mailbox-0") {
 		t.Fatalf("after half a year, there are %d recent marks and %d rows", len(at.Marks), len(m.rows))
 	}
 

@@ -137,9 +137,9 @@ func (e *eraser) trim(ctx context.Context, topic string, upTo offsets) error {
 	return e.cut(ctx, topic, cut)
 }
 
-// consumed returns the lowest committed offset of any consumer group, for each partition. That is 0 if a group reads the
-// topic, but hasn't committed in the partition. It asks only about this topic, because brokers log a denial for every
-// other one that a group reads and this Kafka user can't see.
+// consumed returns the lowest committed offset of any consumer group, for each partition. That is 0 if a group reads
+// the topic, but hasn't committed in the partition. It asks only about this topic, because brokers log a denial for
+// every other one that a group reads and this Kafka user can't see.
 func (e *eraser) consumed(ctx context.Context, topic string) (offsets, error) {
 	groups, err := e.adm.ListGroups(ctx)
 	if err != nil || len(groups) == 0 {

@@ -59,9 +59,9 @@ type eventKey struct {
 
 // newTraces starts a search for a request's customer, without the values that earlier searches have found.
 func newTraces(r *erasure.Request) *traces {
-	return &traces{request: r.With(nil, nil), orders: map[string]bool{}, events: map[eventKey]bool{}, values: map[string]bool{},
-		kept: map[string][]string{}, sharing: map[string][]string{}, witnesses: map[string]int{},
-		erased: map[eventKey]bool{}, accounts: map[string]string{}}
+	return &traces{request: r.With(nil, nil), orders: map[string]bool{}, events: map[eventKey]bool{},
+		values: map[string]bool{}, kept: map[string][]string{}, sharing: map[string][]string{},
+		witnesses: map[string]int{}, erased: map[eventKey]bool{}, accounts: map[string]string{}}
 }
 
 // maxTraces limits how often one run looks for the customer's values.
