@@ -43,6 +43,8 @@
 //	release.go     hands a provider's payment over to a better order
 //	erase.go       takes a customer out of orders
 //	erase_event.go takes an erased customer out of events
+//	erase_guest.go finds the guest orders that are erased with an account
+//	erase_marks.go says how long an erased customer is remembered
 //	rebuild.go     a row without one of its imports; pure
 //	unimport.go    takes an import back, partition by partition
 //	rescan.go      checks stored orders against changed rules
