@@ -66,11 +66,9 @@ func forgetCommand(sys system, use string, byEmail bool, c *cobra.Command) *cobr
 		return err
 	})
 	c.Flags().StringVar(&by.author, "author", "", "author of the erasure (default: $USER)")
-	c.Flags().BoolVar(&options.KeepAlerts, "keep-alerts", false,
-		"on your own Kafka, let the customer's records in the alerts topic expire "+
-			"(default: delete them, and the older ones that every consumer group has read)")
-	c.Flags().Bool("trim-alerts", true, "has no effect, because it is the default")
-	c.Flags().Lookup("trim-alerts").Hidden = true
+	c.Flags().BoolVar(&options.TrimAlerts, "trim-alerts", true,
+		"on your own Kafka, delete the customer's records in the alerts topic, and the older ones that every "+
+			"consumer group has read (false: let them expire)")
 	c.Flags().BoolVar(&options.KeepLists, "keep-lists", false,
 		"keep the customer's entries in rule lists, such as blocked cards (default: remove them)")
 	c.Flags().DurationVar(&within, "timeout", time.Hour,

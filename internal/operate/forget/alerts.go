@@ -34,8 +34,8 @@ func (j *job) published(ctx context.Context, topic string) error {
 		}
 	}
 
-	if j.options.KeepAlerts {
-		j.expiring(ctx, topic, found, "because of --keep-alerts")
+	if !j.options.TrimAlerts {
+		j.expiring(ctx, topic, found, "because of --trim-alerts=false")
 		return nil
 	}
 	seesAll, err := j.seesAllGroups(ctx)

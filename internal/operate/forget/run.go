@@ -33,9 +33,9 @@ type Options struct {
 	By string
 	// ByEmail means that the customer is named by an email address or hash.
 	ByEmail bool
-	// KeepAlerts leaves the customer's records in the alerts topic on Kafka, which can only delete them together with
-	// all older records.
-	KeepAlerts bool
+	// TrimAlerts deletes the customer's records from the alerts topic on Kafka, which can only delete them together with
+	// all older ones.
+	TrimAlerts bool
 	// KeepLists leaves the customer in rule lists, such as a list of blocked cards.
 	KeepLists bool
 }
