@@ -15,9 +15,9 @@ access:
   # Secret with API tokens. Its key "tokens" has one NAME ROLE SECRET per line. Its key "prometheus" has the SECRET of
   # a viewer token, which monitoring.serviceMonitor uses to scrape all pods.
   secret: ""
-  # Secret whose key "secret" has a random string, used for sessions and for masking personal data. If "", the chart
+  # Secret whose key "secret" has a random string, used for sessions, masks and stored keys. If "", the chart
   # generates one. Set it if your tool, such as Argo CD, renders the chart without access to the cluster. Otherwise
-  # every update signs all users out.
+  # every update signs all users out, and makes the stored keys unreadable.
   sessionSecret: ""
 
 kafka:

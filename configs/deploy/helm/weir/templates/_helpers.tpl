@@ -117,6 +117,11 @@ env:
   {{- end }}
 {{- end }}
 
+{{- /* Whether the chart gives the view servers their secret. Without sign-in, they still need one for stored keys. */}}
+{{- define "weir.sharesSecret" -}}
+{{- if or .Values.access.signIn (not (dig "access" "secret_file" "" .Values.config)) }}yes{{ end }}
+{{- end }}
+
 {{- define "weir.access" -}}
 - name: access
   secret: {secretName: {{ .Values.access.secret }}, items: [{key: tokens, path: tokens}]}

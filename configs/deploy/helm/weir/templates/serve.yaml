@@ -25,7 +25,7 @@ spec:
         - name: weir
           args: [serve, --listen, ":8080", --data, /data]
           {{- include "weir.container" $s | nindent 10 }}
-          {{- if .Values.access.signIn }}
+          {{- if include "weir.sharesSecret" . }}
             - {name: WEIR_ACCESS_SECRET_FILE, value: /run/secrets/session/secret}
           {{- end }}
           {{- if .Values.access.secret }}
@@ -53,7 +53,7 @@ spec:
           resources: {{ toYaml .Values.serve.resources | nindent 12 }}
           volumeMounts:
             - {name: data, mountPath: /data}
-            {{- if .Values.access.signIn }}
+            {{- if include "weir.sharesSecret" . }}
             - {name: session, mountPath: /run/secrets/session, readOnly: true}
             {{- end }}
             {{- if .Values.access.secret }}
@@ -72,7 +72,7 @@ spec:
         {{- end }}
         - name: data
           emptyDir: {sizeLimit: {{ .Values.serve.storage.size }}}
-        {{- if .Values.access.signIn }}
+        {{- if include "weir.sharesSecret" . }}
         - name: session
           secret: {secretName: {{ .Values.access.sessionSecret | default (print .Release.Name "-session") }}}
         {{- end }}

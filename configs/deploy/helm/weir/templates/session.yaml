@@ -1,4 +1,4 @@
-{{- if and .Values.access.signIn (not .Values.access.sessionSecret) }}
+{{- if and (include "weir.sharesSecret" .) (not .Values.access.sessionSecret) }}
 {{- $name := print .Release.Name "-session" }}
 {{- $known := lookup "v1" "Secret" .Release.Namespace $name }}
 apiVersion: v1
