@@ -2,8 +2,7 @@ package compacted
 
 import (
 	"context"
-	"errors"
-	"fmt"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -16,33 +15,42 @@ import (
 // ends, take fails, or the client hits an error that it doesn't retry. It is for copies that store their own offsets;
 // others use a Follower. If Kafka has lost records before an offset, the error is client.ErrHistoryLost.
 //
-// The first batch is empty. So is the next one, if no record arrives within the time that take returns.
+// The first batch is empty, and later ones may be. The next one comes within the time that take returns.
 func Consume(ctx context.Context, kafka client.Config, topic string, from map[int32]int64,
 	take func([]*kgo.Record) (idle time.Duration, err error), opts ...kgo.Opt,
 ) error {
-	offsets := map[int32]kgo.Offset{}
+	h := newHistory(kafka, topic)
 	for partition, at := range from {
-		offsets[partition] = kgo.NewOffset().At(at)
+		h.at[partition] = position{next: at}
 	}
-	cl, err := kafka.Client(append([]kgo.Opt{kgo.FetchIsolationLevel(kgo.ReadCommitted()),
+	return h.consume(ctx, take, opts...)
+}
+
+// consume is like Consume, but starts where the history ends, and extends it.
+func (h *history) consume(ctx context.Context, take func([]*kgo.Record) (time.Duration, error), opts ...kgo.Opt) error {
+	offsets := map[int32]kgo.Offset{}
+	for partition, at := range h.at {
+		offsets[partition] = kgo.NewOffset().At(at.next)
+	}
+	// Markers move the position too, or it would seem to fall behind the start of a compacted log.
+	cl, err := h.kafka.Client(append([]kgo.Opt{kgo.FetchIsolationLevel(kgo.ReadCommitted()),
+		kgo.KeepControlRecords(), kgo.WithHooks(h),
 		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), // by default, an offset past the end would go unnoticed
-		kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{topic: offsets})}, opts...)...)
+		kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{h.topic: offsets})}, opts...)...)
 	if err != nil {
 		return err
 	}
 	defer cl.Close()
+
 	idle, err := take(nil)
 	for err == nil {
-		poll, cancel := context.WithTimeout(ctx, idle)
-		fetches := cl.PollFetches(poll)
-		cancel()
-		if ctx.Err() != nil {
-			return ctx.Err()
-		}
-		if err := checkHistory(fetches, from); err != nil {
+		var fetches kgo.Fetches
+		if fetches, err = h.poll(ctx, cl, idle); err != nil {
 			return err
 		}
-		idle, err = take(fetches.Records())
+		h.advance(fetches)
+		isMarker := func(r *kgo.Record) bool { return r.Attrs.IsControl() }
+		idle, err = take(slices.DeleteFunc(fetches.Records(), isMarker))
 		for _, e := range fetches.Errors() {
 			// The poll's timeout has no topic.
 			if e.Topic != "" && (!kerr.IsRetriable(e.Err) || client.TopicGone(e.Err)) {
@@ -50,17 +58,5 @@ func Consume(ctx context.Context, kafka client.Config, topic string, from map[in
 			}
 		}
 	}
-	return err
-}
-
-// checkHistory returns client.ErrHistoryLost if the client has gone back in a partition, because the log no longer
-// reaches its offset. The client reports that only if it has already read from the partition.
-func checkHistory(fetches kgo.Fetches, from map[int32]int64) (err error) {
-	fetches.EachPartition(func(p kgo.FetchTopicPartition) {
-		hasGoneBack := len(p.Records) > 0 && p.Records[0].Offset < from[p.Partition]
-		if hasGoneBack || errors.As(p.Err, new(*kgo.ErrDataLoss)) {
-			err = fmt.Errorf("%w: partition %d of %s has lost records", client.ErrHistoryLost, p.Partition, p.Topic)
-		}
-	})
 	return err
 }

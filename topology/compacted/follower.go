@@ -25,14 +25,15 @@ type Follower struct {
 	Of     string // what the topic contains, for log messages; for example "products"
 	Take   func(*kgo.Record)
 	Logger *slog.Logger
-	// Reset, if set, is called before the topic is read from the start, and should discard all records. If it is nil,
-	// old records stay until newer ones replace them.
-	Reset func()
+	// Reset, if set, is called before the topic is read from the start, and OnLoad when that is complete. This happens
+	// again after Kafka has lost records, so a copy must then keep only what it was given in between.
+	Reset, OnLoad func()
 	// MayGrow is for a topic of the shop. Follow then also reads partitions that are added later.
 	MayGrow bool
 
-	next   map[int32]int64 // offsets at which Run resumes, by partition; nil until a load is complete
-	onLoad func()          // if set, is called when a load is complete
+	read    *history // from where Run resumes; nil until a load is complete
+	isLost  bool     // the log has another history than the copy, and hasn't been read since
+	onBegin func()   // if set, is called before a load asks where the log ends
 }
 
 // Load reads the topic's current contents.
@@ -48,15 +49,25 @@ func (f *Follower) Load(ctx context.Context) error {
 // load reads on to the new end if the start of the log moves meanwhile. The embedded broker compacts by copying live
 // records to the end of the log, so the first pass may have missed them.
 func (f *Follower) load(ctx context.Context, cl *kgo.Client) error {
+	if f.onBegin != nil {
+		f.onBegin()
+	}
 	adm := kadm.NewClient(cl)
 	starts, ends, err := client.Bounds(ctx, adm, f.Topic)
 	if err != nil {
 		return err
 	}
-	if f.next = nil; f.Reset != nil {
+	f.read = nil
+	if f.Reset != nil {
 		f.Reset()
 	}
-	next, take := map[int32]int64{}, func(r *kgo.Record) error { f.Take(r); return nil }
+
+	next, last := map[int32]int64{}, map[int32]*kgo.Record{}
+	take := func(r *kgo.Record) error {
+		last[r.Partition] = r
+		f.Take(r)
+		return nil
+	}
 	for moved := true; moved; {
 		todo := map[int32]client.Span{}
 		for p, end := range ends[f.Topic] {
@@ -77,11 +88,24 @@ func (f *Follower) load(ctx context.Context, cl *kgo.Client) error {
 		}
 		moved = !maps.Equal(before, starts[f.Topic])
 	}
-	f.next = next
-	if f.onLoad != nil {
-		f.onLoad()
+
+	// Follow resumes right after the last record, because no proof covers the markers and aborted records behind it.
+	f.read = newHistory(f.Kafka, f.Topic)
+	for p, start := range starts[f.Topic] {
+		f.read.at[p] = position{next: start.Offset}
+		if r := last[p]; r != nil && r.Offset >= start.Offset {
+			f.read.at[p] = positionAfter(r)
+		}
 	}
+	f.endLoad()
 	return nil
+}
+
+func (f *Follower) endLoad() {
+	f.isLost = false
+	if f.OnLoad != nil {
+		f.OnLoad()
+	}
 }
 
 // Await looks for the topic at the given interval, and loads it within the timeout once it exists. That may never
@@ -134,11 +158,18 @@ const unannouncedEvery = time.Minute
 
 // Run follows the topic from where Load stopped, until ctx ends. It logs errors and retries.
 func (f *Follower) Run(ctx context.Context) error {
+	return f.repeat(ctx, func(ctx context.Context) error { return f.Follow(ctx) })
+}
+
+// repeat calls follow until ctx ends, and logs its errors.
+func (f *Follower) repeat(ctx context.Context, follow func(context.Context) error) error {
 	pauses := retry.Growing{First: time.Second, Longest: 30 * time.Second}
-	follow := func(ctx context.Context) error { return f.Follow(ctx) }
 	retry.Restart(ctx, pauses, follow, func(err error, _ time.Duration) {
-		f.Logger.Warn("cannot follow "+f.Of+"; keeping the current data and retrying", "topic", f.Topic,
-			"error", client.Diagnose(f.Kafka, err))
+		message := "cannot follow " + f.Of + "; keeping the current data and retrying"
+		if errors.Is(err, client.ErrHistoryLost) {
+			message = "copy of " + f.Of + " no longer matches Kafka; reloading it"
+		}
+		f.Logger.Warn(message, "topic", f.Topic, "error", client.Diagnose(f.Kafka, err))
 	})
 	return nil
 }
@@ -146,7 +177,7 @@ func (f *Follower) Run(ctx context.Context) error {
 // Follow is like Run, but returns the first error that the client doesn't retry. It starts by loading the topic, if the
 // last load was incomplete, or if the topic has since been replaced or has lost records.
 func (f *Follower) Follow(ctx context.Context, opts ...kgo.Opt) error {
-	if f.next == nil {
+	if f.read == nil {
 		if err := f.Load(ctx); err != nil {
 			return err
 		}
@@ -155,10 +186,9 @@ func (f *Follower) Follow(ctx context.Context, opts ...kgo.Opt) error {
 	if f.MayGrow {
 		idle = growthEvery
 	}
-	err := Consume(ctx, f.Kafka, f.Topic, f.next, func(records []*kgo.Record) (time.Duration, error) {
+	err := f.read.consume(ctx, func(records []*kgo.Record) (time.Duration, error) {
 		for _, r := range records {
 			f.Take(r)
-			f.next[r.Partition] = r.Offset + 1
 		}
 		if f.MayGrow && time.Since(checkedAt) >= growthEvery {
 			if checkedAt = time.Now(); f.addPartitions(ctx) {
@@ -171,9 +201,26 @@ func (f *Follower) Follow(ctx context.Context, opts ...kgo.Opt) error {
 		return f.Follow(ctx, opts...)
 	}
 	if client.TopicGone(err) || errors.Is(err, kerr.OffsetOutOfRange) || errors.Is(err, client.ErrHistoryLost) {
-		f.next = nil
+		f.read, f.isLost = nil, true
 	}
 	return err
+}
+
+// FollowUntilLost is like Run, but returns an error if the topic is replaced or loses records. Call Load first.
+func (f *Follower) FollowUntilLost(ctx context.Context) error {
+	pauses := retry.Growing{First: time.Second, Longest: 30 * time.Second}
+	for {
+		err := f.Follow(ctx)
+		if f.isLost {
+			return err
+		}
+		if ctx.Err() == nil {
+			f.Logger.Warn("cannot follow "+f.Of+"; retrying", "topic", f.Topic, "error", client.Diagnose(f.Kafka, err))
+		}
+		if !retry.Pause(ctx, pauses.Next()) {
+			return nil
+		}
+	}
 }
 
 // growthEvery is how often a topic that may grow is checked for new partitions.
@@ -193,8 +240,8 @@ func (f *Follower) addPartitions(ctx context.Context) (added bool) {
 	defer cancel()
 	starts, _, _ := client.Bounds(ctx, kadm.NewClient(cl), f.Topic)
 	for p, start := range starts[f.Topic] {
-		if _, known := f.next[p]; !known {
-			f.next[p], added = start.Offset, true
+		if _, known := f.read.at[p]; !known {
+			f.read.at[p], added = position{next: start.Offset}, true
 		}
 	}
 	return added

@@ -20,6 +20,8 @@ type Optional struct {
 	Spec client.TopicSpec
 	// LoadTimeout limits reading the whole topic. The default suits small topics.
 	LoadTimeout time.Duration
+
+	beforeFollow func(context.Context) error // if set, must succeed before Run follows the loaded topic
 }
 
 const (
@@ -33,9 +35,13 @@ const (
 func (o *Optional) Load(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(o.LoadTimeout, readTimeout))
 	defer cancel()
-	o.next = nil
+	o.read = nil
 	err := o.Follower.Load(ctx)
-	if err == nil || errors.Is(err, kerr.UnknownTopicOrPartition) {
+	if errors.Is(err, kerr.UnknownTopicOrPartition) {
+		o.endLoad()
+		return nil
+	}
+	if err == nil {
 		return nil
 	}
 	return fmt.Errorf("read %s from topic %s: %w", o.Of, o.Topic, client.Diagnose(o.Kafka, err))
@@ -51,17 +57,33 @@ func (o *Optional) Run(ctx context.Context) error {
 		}
 		return true
 	}
-	if o.next == nil {
-		_ = o.Await(ctx, checkEvery, cmp.Or(o.LoadTimeout, readTimeout), warnOnce) // fails only when ctx ends
-	}
-	return o.Follower.Run(ctx)
+	return o.repeat(ctx, func(ctx context.Context) error {
+		if o.isLost { // unlike Await, Load empties the copy if the topic is gone
+			if err := o.Load(ctx); err != nil {
+				return err
+			}
+		}
+		if o.beforeFollow != nil {
+			if err := o.beforeFollow(ctx); err != nil {
+				return err
+			}
+		}
+		if o.read == nil {
+			if err := o.Await(ctx, checkEvery, cmp.Or(o.LoadTimeout, readTimeout), warnOnce); err != nil {
+				return err
+			}
+		}
+		return o.Follow(ctx)
+	})
 }
 
 // Write stores value under key, or deletes the key if value is nil. It creates the topic if necessary.
 func (o *Optional) Write(ctx context.Context, key string, value []byte) error {
-	return o.withClient(ctx, func(ctx context.Context, cl *kgo.Client) error {
-		return o.produce(ctx, cl, &kgo.Record{Key: []byte(key), Value: value})
-	})
+	return o.write(ctx, &kgo.Record{Key: []byte(key), Value: value})
+}
+
+func (o *Optional) write(ctx context.Context, records ...*kgo.Record) error {
+	return o.withClient(ctx, func(ctx context.Context, cl *kgo.Client) error { return o.produce(ctx, cl, records...) })
 }
 
 // withClient creates the topic if it is missing, and calls do. Writes are rare, so no connection is kept.

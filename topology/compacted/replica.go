@@ -1,12 +1,10 @@
 package compacted
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
 	"log/slog"
-	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -29,22 +27,25 @@ var firstPartition = kgo.RecordPartitioner(kgo.ManualPartitioner())
 
 // Replica keeps a process's copy of a compacted topic current, and writes to the topic. It is a Map without the map,
 // for stores that have a data structure of their own.
+//
+// If Kafka loses records, the replica reads the topic again beside the copy, which stays in use. The copy then gets a
+// deletion of each key that is gone, and the last record of every other key.
 type Replica struct {
-	// Optional's Write chooses the partition by key, and doesn't wait for the copy. A store must use either that and
-	// WriteJSON, or Update and Append.
+	// Optional's Write chooses the partition by key, and doesn't wait for the copy. A store must use either that,
+	// WriteJSON and Store, or Update and Append.
 	Optional
-	// OnReset, if set, discards the copy before the topic is read from the start.
-	OnReset func()
-	// Keys, if set, lists the keys to delete if the topic turns out to have lost them. A loaded copy then stays as it
-	// is while the topic is read again, and only gets the last record of each key.
+	// Keys, if set, lists the copy's keys. Otherwise the replica keeps such a list itself, which costs memory.
 	Keys func() []string
+	// MustSurvive, if set, selects the records that are written again if Kafka loses them, such as revocations. They
+	// stay in memory until their key gets another record. It is for stores that use Write.
+	MustSurvive func(key string, value []byte) bool
 
-	apply    func(key string, value []byte) error
-	reload   *reload       // nil unless the topic is being read again
+	contents
 	updating chan struct{} // holds a token during an update
 
 	mu       sync.Mutex
 	applied  int64 // the offset after the newest record that was applied
+	loads    int   // how often the topic was read from the start
 	isLoaded bool
 	denied   error         // set while Kafka's ACLs prevent loading
 	changed  chan struct{} // closed when one of these fields changes; nil if nobody waits
@@ -55,67 +56,10 @@ type Replica struct {
 func NewReplica(kafka client.Config, spec client.TopicSpec, of string, log *slog.Logger,
 	apply func(key string, value []byte) error,
 ) *Replica {
-	r := &Replica{apply: apply, updating: make(chan struct{}, 1)}
-	r.Optional = Optional{Spec: spec, Follower: Follower{Kafka: kafka, Topic: spec.Name, Of: of, Logger: log,
-		Take: r.take, Reset: r.beginLoad, onLoad: r.endLoad}}
+	r := &Replica{contents: newContents(apply), updating: make(chan struct{}, 1)}
+	r.Optional = Optional{Spec: spec, beforeFollow: r.rewriteLost, Follower: Follower{Kafka: kafka, Topic: spec.Name,
+		Of: of, Logger: log, Take: r.take, onBegin: r.beginLoad, OnLoad: r.finishLoad}}
 	return r
-}
-
-// reload collects a topic's contents beside the copy that is in use.
-type reload struct {
-	keys []string // that the copy had before
-	last map[string]*kgo.Record
-}
-
-// beginLoad prepares the copy for reading the topic from the start.
-func (r *Replica) beginLoad() {
-	r.change(func() { r.applied = 0 })
-	r.reload = nil
-	if r.OnReset != nil {
-		r.OnReset()
-	}
-	if r.Keys == nil {
-		return
-	}
-	if keys := r.Keys(); len(keys) > 0 || r.IsLoaded() { // an interrupted first load leaves keys too
-		r.reload = &reload{keys: keys, last: map[string]*kgo.Record{}}
-	}
-}
-
-// take applies a record to the copy. During a reload it only collects it, because it may be out of date: a token that
-// is revoked further on in the log must not be valid meanwhile.
-func (r *Replica) take(record *kgo.Record) {
-	key := string(record.Key)
-	if r.reload != nil {
-		r.reload.last[key] = record
-		return
-	}
-	if key != barrierKey {
-		if err := r.apply(key, record.Value); err != nil {
-			r.Logger.Warn("invalid record skipped", "topic", record.Topic, "offset", record.Offset, "error", err)
-		}
-	}
-	if record.Partition == 0 {
-		r.change(func() { r.applied = record.Offset + 1 })
-	}
-}
-
-// endLoad deletes the keys that a reload didn't find, and applies the records that it collected.
-func (r *Replica) endLoad() {
-	read := r.reload
-	if read == nil {
-		return
-	}
-	r.reload = nil
-	for _, key := range read.keys {
-		if read.last[key] == nil {
-			_ = r.apply(key, nil) // there is no value that could be invalid
-		}
-	}
-	byOffset := func(a, b *kgo.Record) int { return cmp.Compare(a.Offset, b.Offset) }
-	for _, record := range slices.SortedFunc(maps.Values(read.last), byOffset) {
-		r.take(record)
-	}
 }
 
 func (r *Replica) change(edit func()) {
@@ -206,13 +150,7 @@ func (r *Replica) Update(ctx context.Context, plan func() ([]*kgo.Record, error)
 		case <-ctx.Done():
 			return ctx.Err()
 		}
-		write := func(records ...*kgo.Record) error {
-			if err := r.produce(ctx, cl, records...); err != nil {
-				return err
-			}
-			return r.await(ctx, records[len(records)-1].Offset+1)
-		}
-		if err := write(&kgo.Record{Key: []byte(barrierKey)}); err != nil {
+		if err := r.produceAndAwait(ctx, cl, &kgo.Record{Key: []byte(barrierKey)}); err != nil {
 			return err
 		}
 		records, err := plan()
@@ -222,8 +160,25 @@ func (r *Replica) Update(ctx context.Context, plan func() ([]*kgo.Record, error)
 		if slices.ContainsFunc(records, func(r *kgo.Record) bool { return string(r.Key) == barrierKey }) {
 			return fmt.Errorf("the key %q is reserved; give the store's keys a prefix", barrierKey)
 		}
-		return write(records...)
+		return r.produceAndAwait(ctx, cl, records...)
 	}, firstPartition)
+}
+
+// produceAndAwait writes records, and waits until the copy has them.
+func (r *Replica) produceAndAwait(ctx context.Context, cl *kgo.Client, records ...*kgo.Record) error {
+	r.mu.Lock()
+	applied, loads := r.applied, r.loads
+	r.mu.Unlock()
+	if err := r.produce(ctx, cl, records...); err != nil {
+		return err
+	}
+
+	r.change(func() {
+		if records[0].Offset < applied && r.loads == loads { // the log has gone back, and Run is about to notice
+			r.applied = 0
+		}
+	})
+	return r.await(ctx, records[len(records)-1].Offset+1)
 }
 
 // Append writes any number of records where Update would, without waiting for the copy to have them.

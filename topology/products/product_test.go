@@ -40,7 +40,8 @@ func TestParse(t *testing.T) {
 }
 
 func TestItemsGetTheirCostAndCategory(t *testing.T) {
-	table := &Table{byID: map[string]Product{"p-1": {Category: "kitchen", CostMinor: 320, Currency: "EUR"}}}
+	table := &Table{current: &catalog{
+		byID: map[string]Product{"p-1": {Category: "kitchen", CostMinor: 320, Currency: "EUR"}}}}
 	e := event.Event{Currency: "EUR", Items: []event.Item{{ProductID: "p-1"}, {ProductID: "p-1", Category: "gifts"}, {ProductID: "p-2"}}}
 	table.Enrich(&e)
 	for i, want := range []event.Item{{ProductID: "p-1", Category: "kitchen", CostMinor: 320, HasCost: true},

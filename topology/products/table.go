@@ -28,10 +28,15 @@ type Table struct {
 	decoder event.Decoder   // nil if all records are JSON
 	ctx     context.Context // context of the current Open or Run call
 
-	mu   sync.RWMutex
-	byID map[string]Product
-	full bool
+	mu      sync.RWMutex
+	current *catalog // answers lookups
+	filling *catalog // gets the records; it differs from current while the topic is read from the start
+}
 
+// catalog holds the products that have been read since the start of the topic.
+type catalog struct {
+	byID   map[string]Product
+	full   bool
 	newest map[uint64]origin // of each product's record or tombstone, by the hash of its id
 }
 
@@ -49,13 +54,24 @@ func Open(ctx context.Context, kafka client.Config, topic string, decoder event.
 	*Table, error,
 ) {
 	t := &Table{Follower: compacted.Follower{Kafka: kafka, Topic: topic, Of: "products", Logger: log}, decoder: decoder,
-		ctx: ctx, byID: map[string]Product{}}
-	t.Take, t.MayGrow, t.newest = t.take, true, map[uint64]origin{}
+		ctx: ctx}
+	t.Take, t.Reset, t.OnLoad = t.take, t.beginLoad, t.endLoad
+	t.MayGrow = true
 	if err := cmp.Or(t.Load(ctx), ctx.Err()); err != nil {
 		return nil, fmt.Errorf("read products from topic %s: %w", topic, client.Diagnose(kafka, err))
 	}
-	log.Info("loaded products", "topic", topic, "products", len(t.byID))
+	log.Info("loaded products", "topic", topic, "products", len(t.current.byID))
 	return t, nil
+}
+
+func (t *Table) beginLoad() {
+	t.filling = &catalog{byID: map[string]Product{}, newest: map[uint64]origin{}}
+}
+
+func (t *Table) endLoad() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.current = t.filling
 }
 
 // Run applies updates from the topic until ctx is done.
@@ -71,7 +87,7 @@ func (t *Table) Get(id string) (Product, bool) {
 	}
 	t.mu.RLock()
 	defer t.mu.RUnlock()
-	p, ok := t.byID[id]
+	p, ok := t.current.byID[id]
 	return p, ok
 }
 
@@ -122,21 +138,22 @@ func (t *Table) take(r *kgo.Record) {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	c := t.filling
 	hash, from := xxhash.Sum64String(id), origin{r.Partition, r.Timestamp.UnixMilli()}
-	newest, seen := t.newest[hash]
+	newest, seen := c.newest[hash]
 	if seen && newest.partition != from.partition && newest.atMs > from.atMs {
 		return
 	}
-	if seen || len(t.newest) < maxProducts {
-		t.newest[hash] = from
+	if seen || len(c.newest) < maxProducts {
+		c.newest[hash] = from
 	}
-	switch _, known := t.byID[id]; {
+	switch _, known := c.byID[id]; {
 	case p == nil:
-		delete(t.byID, id)
-	case known || len(t.byID) < maxProducts:
-		t.byID[id] = *p
-	case !t.full:
-		t.full = true
+		delete(c.byID, id)
+	case known || len(c.byID) < maxProducts:
+		c.byID[id] = *p
+	case !c.full:
+		c.full = true
 		t.Logger.Warn("product limit reached; additional products will have no name or cost",
 			"topic", t.Topic, "limit", maxProducts)
 	}

@@ -57,7 +57,7 @@ func TestTheTableFollowsItsTopic(t *testing.T) {
 			t.Fatal(err)
 		}
 		if table.Name("p-1") != "Blue mug" || table.Name("p-2") != "Pen" || table.Name("p-3") != "" {
-			t.Errorf("products %v", table.byID)
+			t.Errorf("products %v", table.current.byID)
 		}
 		ended := make(chan error)
 		following, stop := context.WithCancel(ctx)

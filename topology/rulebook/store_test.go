@@ -101,7 +101,8 @@ func follow(t *testing.T, s *Store) *follower {
 	f := &follower{news: make(chan Book, 1000)}
 	ended := make(chan error, 1)
 	go func() {
-		ended <- s.Tail(ctx, slog.New(slog.NewTextHandler(t.Output(), nil)), func(b Book) { f.news <- b })
+		ended <- s.Tail(ctx, slog.New(slog.NewTextHandler(t.Output(), nil)), func(b Book) { f.news <- b },
+			func(Book, time.Time) {})
 	}()
 	f.end = sync.OnceFunc(func() {
 		cancel()

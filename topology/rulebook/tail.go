@@ -21,8 +21,11 @@ const (
 // the zero Book if the topic is empty or not there yet), and then with every newer one in the order of revisions, until ctx ends. It
 // goes on over brokers that restart and topics that are made anew, and logs what holds it up. It takes no part in a group, so any
 // number of processes may follow the topic.
-func (s *Store) Tail(ctx context.Context, log *slog.Logger, each func(Book)) error {
-	t := &tail{Store: s, log: log, each: each}
+//
+// After Kafka has lost records, the book in force may be older than one that each has had. So whenever Tail has read
+// the topic from the start, it also passes that book to loaded, with the time at which it began to read.
+func (s *Store) Tail(ctx context.Context, log *slog.Logger, each func(Book), loaded func(Book, time.Time)) error {
+	t := &tail{Store: s, log: log, each: each, loaded: loaded}
 	denied := false
 	pauses := retry.Growing{First: tailPause, Longest: tailPauseMax}
 	retry.Restart(ctx, pauses, t.follow, func(err error, _ time.Duration) {
@@ -38,12 +41,14 @@ func (s *Store) Tail(ctx context.Context, log *slog.Logger, each func(Book)) err
 
 type tail struct {
 	*Store
-	log  *slog.Logger
-	each func(Book)
-	told bool
+	log    *slog.Logger
+	each   func(Book)
+	loaded func(Book, time.Time)
+	told   bool
 
-	changed bool // the topic has a book: what processors had in their files before is history
-	last    Book // told most recently
+	changed      bool // the topic has a book: what processors had in their files before is history
+	isUnreadable bool // the newest book can't be decoded, so the one in force isn't known
+	last         Book // told most recently
 	handover
 }
 
@@ -59,6 +64,7 @@ func (t *tail) tell(b Book) {
 
 // follow reads until ctx ends, or until it has to begin anew.
 func (t *tail) follow(ctx context.Context) error {
+	t.changed, t.isUnreadable, t.handover = false, false, handover{}
 	var newest Book
 	isLoaded := false // older revisions must not take effect while loading
 	f := t.follower(func(r *kgo.Record) {
@@ -71,15 +77,26 @@ func (t *tail) follow(ctx context.Context) error {
 			t.tell(newest)
 		}
 	})
+	began, isFirst := time.Now(), !t.told
+	tellLoaded := func() {
+		t.tell(newest)
+		if !t.isUnreadable {
+			t.loaded(t.last, began)
+		}
+	}
 	err := t.load(ctx, f)
 	if errors.Is(err, ErrMissing) {
-		t.tell(Book{}) // serve may be started before the topics are made
+		if isFirst { // serve may be started before the topics are made
+			t.tell(Book{})
+		} else {
+			tellLoaded()
+		}
 		err = f.Await(ctx, tailPause, readWithin, func(error) bool { return false })
 	}
 	if err != nil {
 		return err
 	}
-	t.tell(newest)
+	tellLoaded()
 	isLoaded = true
 	return f.Follow(ctx, kgo.KeepRetryableFetchErrors(), kgo.FetchMaxWait(max(fetchWait, t.Kafka.FetchWait())))
 }
@@ -94,6 +111,7 @@ func (t *tail) book(r *kgo.Record) (Book, bool) {
 		return Book{}, true
 	}
 	b, err := decode(r.Value)
+	t.isUnreadable = err != nil
 	if err != nil {
 		t.log.Error("invalid "+t.Of.One()+" revision skipped; keeping the current "+t.Of.String(),
 			"offset", r.Offset, "error", err)

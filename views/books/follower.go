@@ -27,14 +27,16 @@ type Follower struct {
 	gauge prometheus.Gauge
 	use   Use
 
+	runsGroups    bool
 	preferOwnFile bool // at revision 0, use this process's file instead of the one that the processors published
 
 	changing chan struct{} // admits one change at a time, so that this server's own writers don't conflict
 
-	mu      sync.Mutex
-	newest  rulebook.Book // may have failed to compile in this process
-	inForce rulebook.Book
-	problem string
+	mu        sync.Mutex
+	newest    rulebook.Book // may have failed to compile in this process
+	inForce   rulebook.Book
+	problem   string
+	changedAt time.Time // when Change last activated a revision
 }
 
 // Use compiles a revision and activates it in this process. If it returns an error, the previous revision stays active.
@@ -52,7 +54,7 @@ type Process struct {
 // Follow reads the newest revision and activates it through the Use callback. The caller must already be using the
 // definitions in book.File.
 func Follow(ctx context.Context, book *Book, in Process, use Use) (*Follower, error) {
-	f := &Follower{Book: book, log: in.Logger, use: use, changing: make(chan struct{}, 1)}
+	f := &Follower{Book: book, log: in.Logger, use: use, runsGroups: in.RunsGroups, changing: make(chan struct{}, 1)}
 	var err error
 	if f.gauge, err = newGauge(in.Registry, book.Store.Of); err != nil {
 		return nil, err
@@ -141,7 +143,39 @@ func newGauge(reg *prometheus.Registry, of rulebook.Subject) (prometheus.Gauge, 
 }
 
 // Run follows the book until ctx ends.
-func (f *Follower) Run(ctx context.Context) error { return f.Store.Tail(ctx, f.log, f.Take) }
+func (f *Follower) Run(ctx context.Context) error {
+	return f.Store.Tail(ctx, f.log, f.Take, func(b rulebook.Book, readAt time.Time) {
+		f.takeLoaded(b, readAt)
+		if f.runsGroups && b.At.IsZero() {
+			f.publishFile(ctx)
+		}
+	})
+}
+
+// takeLoaded activates the revision that the topic had at the given time, even if it is older than the newest known
+// one. Kafka has then lost that one, unless this process has written it since.
+func (f *Follower) takeLoaded(b rulebook.Book, readAt time.Time) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if b.Revision == 0 && (f.preferOwnFile || b.At.IsZero()) {
+		b = rulebook.Book{Document: f.File, StandIns: b.StandIns}
+	}
+	if f.changedAt.After(readAt) || b.Revision == f.newest.Revision && b.At.Equal(f.newest.At) {
+		return
+	}
+	f.log.Warn("Kafka lost the newest "+f.Store.Of.String()+"; going back to the revision that it has",
+		"lost", f.newest.Revision, "revision", b.Revision)
+	f.activate(b)
+}
+
+// publishFile writes this process's file to an empty topic, so that view servers use the groups' definitions.
+func (f *Follower) publishFile(ctx context.Context) {
+	err := f.Store.WriteGround(ctx, f.File, f.FileName)
+	isExpected := errors.Is(err, rulebook.ErrMissing) || errors.As(err, new(*rulebook.LimitError)) // see Follow
+	if err != nil && !isExpected && ctx.Err() == nil {
+		f.log.Warn("cannot write the "+f.Store.Of.String()+" from "+f.FileName, "topic", f.Store.Topic, "error", err)
+	}
+}
 
 // Take activates a revision, unless a newer one is already known. If it doesn't compile, the previous revision stays
 // active. That can happen if it was written by a newer version of weir, or without the command line's checks.
@@ -151,9 +185,13 @@ func (f *Follower) Take(b rulebook.Book) {
 	if b.Revision == 0 && f.preferOwnFile {
 		b = rulebook.Book{Document: f.File, StandIns: b.StandIns}
 	}
-	if !f.isNews(b) {
-		return
+	if f.isNews(b) {
+		f.activate(b)
 	}
+}
+
+// activate makes b the newest revision, and the active one if it compiles. The caller holds mu.
+func (f *Follower) activate(b rulebook.Book) {
 	f.newest = b
 	of := f.Store.Of.String()
 	if err := f.use(b); err != nil {
@@ -248,6 +286,9 @@ func (f *Follower) Change(
 				return err
 			}
 		}
+		f.mu.Lock()
+		f.changedAt = time.Now()
+		f.mu.Unlock()
 		f.Take(book)
 		return nil
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"weir/internal/support/tasks"
 	"weir/topology/client"
 	"weir/topology/compacted"
 	"weir/topology/retry"
@@ -30,15 +31,17 @@ type Loop[S any] struct {
 	// New returns an empty state, and Apply adds a record to it. A nil value deletes its key.
 	New   func() S
 	Apply func(state S, key string, value []byte) error
+	// IsShared, if set, selects the keys that other servers write too. Their records are applied while Lead runs. The
+	// leader applies its own writes, because reading them back later would undo newer ones.
+	IsShared func(key string) bool
 	// Lead does the work until ctx ends. After an error, it is called again with a new term. A panic ends Run.
 	Lead func(context.Context, Term[S]) error
 }
 
 // Term is what a leader starts with.
 type Term[S any] struct {
-	State    S // everything that earlier leaders have committed
-	Writer   *Writer
-	Follower *compacted.Follower // has loaded State; run it to apply later records too
+	State  S // everything that earlier leaders have committed
+	Writer *Writer
 }
 
 // Run prepares the topics, and takes part in the election until ctx ends.
@@ -65,7 +68,8 @@ func (l *Loop[S]) Run(ctx context.Context) error {
 	}
 }
 
-// RunTerm fences earlier leaders, loads what they have committed, and calls Lead.
+// RunTerm fences earlier leaders, loads what they have committed, and calls Lead. The term ends if Kafka loses
+// records of the topic, because the state would be ahead of the log.
 func (l *Loop[S]) RunTerm(ctx context.Context) error {
 	w, err := l.Election.Fence(ctx)
 	if err != nil {
@@ -73,17 +77,33 @@ func (l *Loop[S]) RunTerm(ctx context.Context) error {
 	}
 	defer w.Close()
 	state := l.New()
-	follower := l.Follower(state)
+	follower := l.follower(state)
 	loading, cancel := context.WithTimeout(ctx, loadTimeout)
 	defer cancel()
 	if err := follower.Load(loading); err != nil {
 		return fmt.Errorf("read topic %s: %w", follower.Topic, err)
 	}
-	return l.Lead(ctx, Term[S]{State: state, Writer: w, Follower: follower})
+	term := Term[S]{State: state, Writer: w}
+	if l.IsShared == nil && l.Election.Kafka.Dial != nil { // a broker in this process can't lose records meanwhile
+		return l.Lead(ctx, term)
+	}
+
+	apply := follower.Take
+	follower.Take = func(r *kgo.Record) {
+		if l.IsShared != nil && l.IsShared(string(r.Key)) {
+			apply(r)
+		}
+	}
+	ctx, end := context.WithCancel(ctx)
+	defer end()
+	return tasks.Together(ctx, follower.FollowUntilLost, func(ctx context.Context) error {
+		defer end()
+		return l.Lead(ctx, term)
+	})
 }
 
-// Follower returns a Follower that applies the election's topic to state.
-func (l *Loop[S]) Follower(state S) *compacted.Follower {
+// follower returns a Follower that applies the election's topic to state.
+func (l *Loop[S]) follower(state S) *compacted.Follower {
 	e := &l.Election
 	return &compacted.Follower{Kafka: e.Kafka, Topic: e.Topic, Of: e.Of, Logger: e.Logger, Take: func(r *kgo.Record) {
 		if err := l.Apply(state, string(r.Key), r.Value); err != nil {

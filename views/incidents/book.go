@@ -89,17 +89,9 @@ type book struct {
 }
 
 func newBook() *book {
-	b := new(book)
-	b.reset()
-	return b
-}
-
-func (b *book) reset() {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.contents = contents{records: map[string]*record{}, decisions: map[string]*IncidentDecision{},
+	return &book{contents: contents{records: map[string]*record{}, decisions: map[string]*IncidentDecision{},
 		marks: map[string]*Mark{}, silences: map[string]*IncidentSilence{},
-		acknowledgements: map[string]*IncidentAcknowledgement{}}
+		acknowledgements: map[string]*IncidentAcknowledgement{}}}
 }
 
 // apply stores one record of the topic, or deletes its key if value is nil. It ignores unknown keys, which a newer

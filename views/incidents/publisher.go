@@ -9,7 +9,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"weir/internal/support/tasks"
 	"weir/topology/alert"
 	"weir/topology/client"
 	"weir/topology/retry"
@@ -28,26 +27,25 @@ func (s *Service) loop() *election.Loop[*book] {
 		Election: election.Election{Kafka: s.cfg.Kafka, Topic: s.cfg.Topic.Name, Of: "incidents",
 			Session: s.cfg.Session, Logger: s.cfg.Logger},
 		Topics: []client.TopicSpec{s.cfg.Topic, s.cfg.Events}, Disabled: "incidents are shown, but not stored or sent",
-		New: newBook, Apply: (*book).apply, Lead: s.publish}
+		New: newBook, Apply: (*book).apply, IsShared: isShared, Lead: s.publish}
+}
+
+// isShared reports whether any view server may write a key, and not only the publisher.
+func isShared(key string) bool {
+	switch kind, _, _ := strings.Cut(key, ":"); kind + ":" {
+	case decisionKey, markKey, silenceKey, acknowledgementKey:
+		return true
+	}
+	return false
 }
 
 // publish continues from what earlier publishers have committed, until ctx ends or a write fails.
 func (s *Service) publish(ctx context.Context, term election.Term[*book]) error {
-	// From here on the publisher applies its own writes. Reading them back later would undo newer ones.
-	take := term.Follower.Take
-	term.Follower.Take = func(r *kgo.Record) {
-		switch kind, _, _ := strings.Cut(string(r.Key), ":"); kind + ":" {
-		case decisionKey, markKey, silenceKey, acknowledgementKey:
-			take(r)
-		}
-	}
 	s.cfg.Logger.Info("this view server publishes incidents")
 	s.publishing.Store(true)
 	defer s.publishing.Store(false)
-	return tasks.Together(ctx, term.Follower.Run, func(ctx context.Context) error {
-		return s.checkRepeatedly(ctx, term.State, func(changes []change, events []*Event) error {
-			return s.commit(ctx, term.Writer, changes, events)
-		})
+	return s.checkRepeatedly(ctx, term.State, func(changes []change, events []*Event) error {
+		return s.commit(ctx, term.Writer, changes, events)
 	})
 }
 

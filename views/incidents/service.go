@@ -73,8 +73,7 @@ func (s *Service) Leads() bool { return s.publishing.Load() || s.unshared.Load()
 // Run follows the incidents and takes part in the election until ctx ends.
 func (s *Service) Run(ctx context.Context) error {
 	loop, shared := s.loop(), newBook()
-	follower := loop.Follower(shared)
-	follower.Reset = shared.reset
+	follower := compacted.NewReplica(s.cfg.Kafka, s.cfg.Topic, "incidents", s.cfg.Logger, shared.apply)
 	loaded, setLoaded := context.WithCancel(context.WithoutCancel(ctx)) // done once the topic has been read
 	defer setLoaded()
 	local := make(chan *book, 1)

@@ -32,6 +32,8 @@ func (r *results) apply(key string, value []byte) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	switch delete(r.jobs, key); {
+	case value == nil && key == dueKey:
+		r.due = time.Time{}
 	case value == nil:
 	case key == dueKey:
 		return json.Unmarshal(value, &r.due)

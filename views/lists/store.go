@@ -30,7 +30,16 @@ func NewStore(kafka client.Config, spec client.TopicSpec, log *slog.Logger) *Sto
 	s := &Store{Table: new(lists.Table)}
 	s.topic = compacted.NewReplica(kafka, spec, "lists", log, s.apply)
 	s.topic.LoadTimeout = 3 * time.Minute
+	s.topic.Keys = s.keys
 	return s
+}
+
+func (s *Store) keys() []string {
+	keys := make([]string, 0, s.Table.Len())
+	for e := range s.Table.All() {
+		keys = append(keys, e.Key())
+	}
+	return keys
 }
 
 // Load reads all entries. If the Kafka user may not read the topic, it logs a warning and leaves the lists empty.

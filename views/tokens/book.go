@@ -5,6 +5,7 @@ package tokens
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"log/slog"
 	"strings"
@@ -33,16 +34,16 @@ func Open(kafka client.Config, spec client.TopicSpec, log *slog.Logger) *Book {
 	b := new(Book)
 	b.topic = compacted.NewReplica(kafka, spec, "API tokens", log, b.apply)
 	b.People.topic = b.topic
-	b.topic.Keys = b.tokenIDs
+	b.topic.MustSurvive = isRevocation
 	return b
 }
 
-// tokenIDs lists the keys that go if Kafka loses them. Revocations stay, because their sessions would be valid again.
-func (b *Book) tokenIDs() (ids []string) {
-	for _, t := range b.List() {
-		ids = append(ids, t.ID)
+// isRevocation reports whether a record revokes a token or sessions, which would be valid again if Kafka lost it.
+func isRevocation(key string, value []byte) bool {
+	if value == nil {
+		return !strings.Contains(key, ":") // only tokens have no prefix
 	}
-	return ids
+	return strings.HasPrefix(key, endingKey) || strings.HasPrefix(key, signOutKey)
 }
 
 func (b *Book) apply(key string, value []byte) error {
@@ -51,7 +52,9 @@ func (b *Book) apply(key string, value []byte) error {
 	}
 	if from, ok := strings.CutPrefix(key, copiedKey); ok {
 		var at time.Time
-		if at.UnmarshalText(value) == nil {
+		if value == nil {
+			b.copied.Delete(from)
+		} else if at.UnmarshalText(value) == nil {
 			b.copied.Store(from, at)
 		}
 		return nil
@@ -76,11 +79,11 @@ func (b *Book) Run(ctx context.Context) error { return b.topic.Run(ctx) }
 
 // Create stores a token, creating the topic if necessary.
 func (b *Book) Create(ctx context.Context, t access.Token) error {
-	if err := b.topic.WriteJSON(ctx, t.ID, t); err != nil {
+	value, err := json.Marshal(t)
+	if err != nil {
 		return err
 	}
-	b.Put(t)
-	return nil
+	return b.topic.Store(ctx, t.ID, value)
 }
 
 // CopiedAt returns when tokens were last copied from the given installation, or the zero time if they never were.
@@ -99,11 +102,11 @@ func (b *Book) NoteCopied(ctx context.Context, from string, at time.Time) error 
 	return b.topic.Write(ctx, copiedKey+from, value)
 }
 
-// Revoke deletes a token.
+// Revoke deletes a token. This server refuses it from then on, even during a reload.
 func (b *Book) Revoke(ctx context.Context, id string) error {
-	if err := b.topic.Write(ctx, id, nil); err != nil {
+	if err := b.topic.Store(ctx, id, nil); err != nil {
 		return err
 	}
-	b.Remove(id)
+	b.Remove(id) // Store leaves it to the next reload if Kafka has just lost records
 	return nil
 }

@@ -6,32 +6,53 @@ import (
 	"testing"
 	"time"
 
+	"weir/internal/dev/testkit/losstest"
 	"weir/topology/access"
-	"weir/topology/broker"
 	"weir/topology/client"
 )
 
-func TestAReloadDropsLostTokensButKeepsLostRevocations(t *testing.T) {
-	running, err := broker.Start(broker.Config{Listen: "127.0.0.1:0"})
-	if err != nil {
-		t.Fatal(err)
+func TestKafkaCanLoseTokensAndPeopleButNoRevocations(t *testing.T) {
+	k, ctx, signedIn := losstest.Start(t), t.Context(), time.Now()
+	open := func(kafka client.Config) *Book {
+		spec := client.TopicSpec{Name: "tokens", Partitions: 1, Cleanup: client.Compact}
+		return Open(kafka, spec, slog.New(slog.DiscardHandler))
 	}
-	defer running.Close()
-	spec := client.TopicSpec{Name: "tokens", Partitions: 1, Cleanup: client.Compact}
-	b := Open(client.Config{Brokers: []string{running.Addr()}}, spec, slog.New(slog.DiscardHandler))
-	signedIn := time.Now()
-	b.People.PutEnding(access.Ending{Of: "session", At: signedIn, Until: signedIn.Add(time.Hour)})
+	create := func(b *Book, name string) (id, secret string) {
+		token, secret, err := access.NewToken(name, access.Viewer, "ann", time.Time{}, signedIn)
+		k.Must(err, b.Create(ctx, token))
+		return token.ID, secret
+	}
+	isValid := func(b *Book, secret string) bool {
+		_, err := b.Identify(secret, signedIn)
+		return err == nil
+	}
+	isSignedOut := func(b *Book) bool {
+		return errors.Is(b.People.Check("ann", "session", signedIn), access.ErrSignedOut)
+	}
 
-	lost, secret, err := access.NewToken("bot", access.Viewer, "ann", time.Time{}, signedIn)
-	b.Put(lost)
+	b, other := open(k.Config), open(k.Config)
+	id, revoked := create(b, "revoked")
+	k.Must(b.Load(ctx))
+	k.Go(b.Run)
+	k.Snapshot()
+	k.Must(other.Revoke(ctx, id), other.People.Note(ctx, access.Person{ID: "bob", SignedIn: signedIn}),
+		other.People.End(ctx, access.Ending{Of: "session", At: signedIn, Until: signedIn.Add(time.Hour)}))
+	_, lost := create(other, "lost")
+	k.Until("the server has all changes", func() bool { return isValid(b, lost) })
 
-	if err := errors.Join(err, b.topic.Create(t.Context()), b.Load(t.Context())); err != nil {
-		t.Fatal(err)
+	var skipped string
+	k.Restore(func(kafka client.Config) { _, skipped = create(open(kafka), "skipped") })
+	k.Until("the server has the new history", func() bool {
+		if isValid(b, revoked) || !isSignedOut(b) {
+			t.Fatal("a lost revocation has no effect")
+		}
+		return isValid(b, skipped)
+	})
+	if isValid(b, lost) || len(b.People.ListPeople()) > 0 {
+		t.Errorf("the server still has what Kafka lost: %v, %v", b.List(), b.People.ListPeople())
 	}
-	if _, err := b.Identify(secret, signedIn); !errors.Is(err, access.ErrToken) {
-		t.Errorf("the lost token is checked with %v, want it to be invalid", err)
-	}
-	if err := b.People.Check("ann", "session", signedIn); !errors.Is(err, access.ErrSignedOut) {
-		t.Errorf("the session is checked with %v, want it to stay signed out", err)
-	}
+	k.Until("a new server has the revocations too", func() bool {
+		started := open(k.Config)
+		return started.Load(ctx) == nil && !isValid(started, revoked) && isSignedOut(started)
+	})
 }

@@ -181,7 +181,7 @@ func (s *Service) PutRates(ctx context.Context, author string, file []byte) erro
 			return huma.Error422UnprocessableEntity(fmt.Sprintf("the rates weren't changed: %v. weir reads the ECB's "+
 				"files, and tables with the columns date, currency and rate, which is the price of 1 %s", err, base))
 		}
-		if err := s.store(ctx, ratesKey+upload, t.packed); err != nil {
+		if err := s.attachments.Store(ctx, ratesKey+upload, t.packed); err != nil {
 			return err
 		}
 		hash = fmt.Sprintf("%.8x", sha256.Sum256(t.packed))
@@ -233,7 +233,7 @@ func (s *Service) fetchECB(ctx context.Context) error {
 	t, err := pack(ctx, content, "EUR")
 	if old := s.table(ecb); err == nil && (old == nil || !bytes.Equal(old.packed, t.packed)) {
 		if _, err = t.parse(); err == nil {
-			err = s.store(ctx, ratesKey+ecb, t.packed)
+			err = s.attachments.Store(ctx, ratesKey+ecb, t.packed)
 		}
 	}
 	if err != nil {

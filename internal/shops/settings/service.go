@@ -218,18 +218,11 @@ func (s *Service) attach(key string, value []byte) {
 	var at time.Time
 	if source, ok := strings.CutPrefix(key, ratesKey); ok {
 		s.takeRates(source, value)
+	} else if value == nil {
+		delete(s.worked, key)
 	} else if strings.HasPrefix(key, workedKey) && at.UnmarshalText(value) == nil {
 		s.worked[key] = at
 	}
-}
-
-// store writes an attachment, and takes it at once.
-func (s *Service) store(ctx context.Context, key string, value []byte) error {
-	err := s.attachments.Write(ctx, key, value)
-	if err == nil {
-		s.attach(key, value)
-	}
-	return err
 }
 
 // noteWorked records that a receiver or provider works, unless that is known. A failure costs only the tick in the
