@@ -1,6 +1,7 @@
 package views
 
 import (
+	"cmp"
 	"sync"
 	"time"
 
@@ -11,8 +12,7 @@ import (
 // FraudRows reads the rows that an answer before a payment needs. It implements checkout.Tables.
 type FraudRows struct {
 	views    *Views
-	hasRules bool // without rules, only the table of orders exists
-	started  time.Time
+	hasRules bool     // without rules, only the table of orders exists
 	series   sync.Map // partition → *seriesRow
 }
 
@@ -25,7 +25,7 @@ type seriesRow struct {
 
 // FraudRows returns a reader of the tables of orders, entities and alerts.
 func (v *Views) FraudRows(hasRules bool) *FraudRows {
-	return &FraudRows{views: v, hasRules: hasRules, started: time.Now()}
+	return &FraudRows{views: v, hasRules: hasRules}
 }
 
 // Order returns an order's row, or nil if there is none.
@@ -74,6 +74,9 @@ func (r *FraudRows) Case(entity string) ([]byte, error) {
 	return row, err
 }
 
+// unknownStaleness stands for an age that a starting server hasn't measured yet.
+const unknownStaleness = 24 * time.Hour
+
 // Staleness returns how far the tables may be behind the source topics. The tables of an idle shop aren't stale,
 // because the status keeps confirming that nothing is waiting.
 func (r *FraudRows) Staleness(now time.Time) time.Duration {
@@ -83,13 +86,7 @@ func (r *FraudRows) Staleness(now time.Time) time.Duration {
 	}
 	oldest := now.UnixMilli()
 	for _, v := range append([]*view{last}, last.before...) {
-		at := v.caughtUpAt.Load()
-		if at == 0 { // not confirmed since the start
-			at = r.started.UnixMilli()
-			if newest := v.asOf.Load(); v == r.views.Orders.view && v.waiting.Load() > 0 && newest != 0 {
-				at = min(at, newest)
-			}
-		}
+		at := cmp.Or(v.caughtUpAt.Load(), v.waitingSince.Load(), now.Add(-unknownStaleness).UnixMilli())
 		oldest = min(oldest, at)
 	}
 	return time.Duration(now.UnixMilli()-oldest) * time.Millisecond

@@ -8,8 +8,7 @@ import (
 func TestStalenessIsThatOfTheSlowestFraudTable(t *testing.T) {
 	v := Open(Deps{})
 	r, ordersOnly := v.FraudRows(true), v.FraudRows(false)
-	start := r.started.Truncate(time.Second)
-	r.started = start
+	start := time.Now().Truncate(time.Second)
 	check := func(when string, r *FraudRows, after, want time.Duration) {
 		t.Helper()
 		if got := r.Staleness(start.Add(after)); got != want {
@@ -17,9 +16,13 @@ func TestStalenessIsThatOfTheSlowestFraudTable(t *testing.T) {
 		}
 	}
 	v.Orders.asOf.Store(start.Add(-time.Hour).UnixMilli())
+	check("before anything is known", r, time.Second, unknownStaleness)
+	for _, table := range v.Tables() {
+		table.NoteWaitingSince(start)
+	}
 	check("right after the start, in an idle shop", r, time.Second, time.Second)
-	v.Orders.NoteWaiting(5)
-	check("right after the start, with processors down", r, time.Second, time.Hour+time.Second)
+	v.Entities.NoteWaitingSince(start.Add(-time.Hour))
+	check("right after the start, with a group down", r, time.Second, time.Hour+time.Second)
 
 	v.Orders.NoteCaughtUp(start.Add(time.Minute))
 	v.Alerts.NoteCaughtUp(start.Add(time.Minute))

@@ -16,6 +16,9 @@ const caughtUpEvery = 2 * time.Second
 // Follow keeps the views' end offsets and lag up to date until ctx is cancelled. From its table alone, a view can't
 // distinguish a quiet shop from one whose events aren't being processed.
 func (s *Source) Follow(ctx context.Context) error {
+	if !s.isMeasured.Load() {
+		s.measureAtStart(ctx)
+	}
 	for range retry.Ticks(ctx, caughtUpEvery) {
 		status, err := s.Status(ctx) // on error, the views keep reporting their last caught-up time
 		if err == nil {

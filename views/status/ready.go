@@ -87,11 +87,14 @@ func (g *Groups) Ready() (ready bool, why string) {
 	return len(reasons) == 0, strings.Join(reasons, "; ")
 }
 
-// Ready reports whether this server has restored all tables and can reach Kafka. If groups isn't nil, they must be
-// working too.
+// Ready reports whether this server has restored all tables, can reach Kafka, and knows how far behind it is. If groups
+// isn't nil, they must be working too.
 func (s *Source) Ready(groups *Groups) (bool, string) {
 	_, why := s.Views.Ready()
 	reasons := []string{why, s.unreached()}
+	if !s.isMeasured.Load() {
+		reasons = append(reasons, "still checking how long events have waited")
+	}
 	if groups != nil {
 		_, why := groups.Ready()
 		reasons = append(reasons, why)

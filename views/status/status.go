@@ -6,10 +6,12 @@ import (
 	"context"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/processors/aliases"
 	"weir/processors/metrics"
@@ -25,6 +27,7 @@ import (
 // Config is what a Source asks. Now is the clock; nil: time.Now.
 type Config struct {
 	Admin     *kadm.Client
+	Client    *kgo.Client                 // the one that Admin uses
 	Ping      func(context.Context) error // whether any broker answers
 	Names     topology.Names
 	Graph     topology.Graph
@@ -48,6 +51,8 @@ type Source struct {
 	Config
 
 	turn chan struct{} // of who may ask Kafka: one at a time
+
+	isMeasured atomic.Bool // measureAtStart has ended
 
 	mu      sync.Mutex
 	last    Status

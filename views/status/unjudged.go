@@ -15,9 +15,13 @@ import (
 // longStop is how long processing may stand still before it is reported. Restarts and rebalances take less.
 const longStop = time.Minute
 
+// startingUp is how long a server that has just started may take to confirm that it has caught up.
+const startingUp = 15 * time.Second
+
 // delays tracks how long events have waited on their way to the rules.
 type delays struct {
 	watchedSince time.Time
+	waitingSince time.Time // of the oldest event that was waiting at the start; zero if that is unknown
 	stoppedSince time.Time // zero while the groups make progress
 }
 
@@ -45,7 +49,11 @@ func (d *delays) note(st *Status, err error, caughtUpAt, now time.Time) string {
 	case now.Sub(d.stoppedSince) >= longStop:
 		return stopped
 	}
-	if waited := min(now.Sub(caughtUpAt), now.Sub(d.watchedSince)); waited >= unjudged.LongBacklog {
+	since := d.watchedSince
+	if !d.waitingSince.IsZero() && now.Sub(d.watchedSince) >= startingUp {
+		since = d.waitingSince
+	}
+	if waited := min(now.Sub(caughtUpAt), now.Sub(since)); waited >= unjudged.LongBacklog {
 		return fmt.Sprintf("weir has had a backlog for %.0f minutes", waited.Minutes())
 	}
 	return ""
@@ -58,6 +66,7 @@ func (s *Source) findUnjudged(st *Status, err error) (all []Unjudged) {
 	}
 	facts := unjudged.Facts{Now: s.Now(), Rules: s.Rules.Load(), Skips: s.Views.Skips(),
 		Watermark: s.Views.Entities.Progress().Watermark.Time()}
+	s.delays.waitingSince = s.Views.Alerts.WaitingSince()
 	facts.Behind = s.delays.note(st, err, s.Views.Alerts.Progress().CaughtUpAt, facts.Now)
 	for _, w := range facts.Warnings() {
 		all = append(all, Unjudged(w))
