@@ -21,7 +21,7 @@ const fullDiskBytes = 1 << 20
 func (c *Server) openStatus() {
 	cfg := c.Config
 	c.LiveStats = prometheus.NewRegistry()
-	c.Status = status.New(status.Config{Admin: c.Admin, Ping: c.Kafka.Ping, Names: cfg.Names(),
+	c.Status = status.New(status.Config{Admin: c.Admin, Client: c.Kafka, Ping: c.Kafka.Ping, Names: cfg.Names(),
 		Graph: cfg.Graph(c.Inputs), Views: c.Tables, Rows: c.copies, Registry: c.LiveStats, Receivers: receivers(cfg),
 		Warnings: c.Warnings, Hurry: c.Hurry, Rules: c.Rules, IsMuted: cfg.Muted})
 	c.Routes.KafkaAway = c.Status.KafkaAway
