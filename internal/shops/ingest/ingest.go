@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
+	"path/filepath"
 	"strconv"
 	"sync"
 	"time"
@@ -16,6 +17,7 @@ import (
 
 	"weir/configs"
 	"weir/internal/support/bodies"
+	"weir/internal/support/outbox"
 	"weir/topology/client"
 	"weir/topology/event"
 	"weir/topology/event/jsonfile"
@@ -43,6 +45,7 @@ type Ingest struct {
 	erasures   string        // the topic of erasure requests
 
 	queued   queued
+	outbox   *outbox.Outbox // for the events of Send
 	webhooks *webhooks
 	posted   *prometheus.CounterVec // events sent to POST /v1/events, by outcome
 }
@@ -58,6 +61,7 @@ func New(cfg *configs.Config, inputs []configs.Input, cl *kgo.Client, registry *
 		memory: semaphore.NewWeighted(maxMemory), ackTimeout: defaultAckTimeout}
 	g.fields = g.sources.Fields()
 	g.erasures = cfg.ErasuresTopic().Name
+	g.outbox = outbox.New(filepath.Join(cfg.DataDir, "outbox"), cl, logger)
 	g.posted = counter(registry, "weir_posted_events_total", "Events sent to POST /v1/events. "+
 		"The outcome \"rejected\" counts entire requests instead of events.", "outcome")
 	var err error

@@ -19,7 +19,7 @@ func (g *Ingest) CanSend() error {
 	return err
 }
 
-// Send implements checkout.Sender. Events that Kafka doesn't take later are counted as lost.
+// Send implements checkout.Sender. Events that Kafka doesn't take soon wait in the outbox.
 func (g *Ingest) Send(events [][]byte) error {
 	own, err := g.sources.OwnFormat()
 	if err != nil {
@@ -28,26 +28,36 @@ func (g *Ingest) Send(events [][]byte) error {
 	var e event.Event
 	for i, data := range events {
 		topic, by, err := own.Place(&e, data, event.UnixMilli(time.Now().UnixMilli()))
-		size := int64(len(data))
-		if err == nil && !g.memory.TryAcquire(size) {
-			err = errors.New("too many events are waiting for Kafka")
+		if err == nil {
+			record := &kgo.Record{Topic: topic, Key: []byte(e.Key()), Value: Stored(by, data)}
+			err = g.enqueue(record, strings.Clone(e.OrderID))
 		}
 		if err != nil {
 			g.posted.WithLabelValues("lost").Add(float64(len(events) - i))
 			return err
 		}
-		record := &kgo.Record{Topic: topic, Key: []byte(e.Key()), Value: Stored(by, data)}
-		done := g.queued.add(strings.Clone(e.OrderID))
-		g.client.TryProduce(context.Background(), record, func(_ *kgo.Record, err error) { // the client has a timeout
-			done()
-			g.memory.Release(size)
-			outcome := "accepted"
-			if err != nil {
-				outcome = "lost"
-			}
-			g.posted.WithLabelValues(outcome).Inc()
-		})
 	}
+	return nil
+}
+
+func (g *Ingest) enqueue(record *kgo.Record, orderID string) error {
+	size := int64(len(record.Value))
+	if !g.memory.TryAcquire(size) {
+		return errors.New("too many events are waiting for Kafka")
+	}
+	answered, err := g.outbox.Track(record)
+	if err != nil {
+		g.memory.Release(size)
+		return err
+	}
+
+	done := g.queued.add(orderID)
+	g.posted.WithLabelValues("accepted").Inc()
+	g.client.TryProduce(context.Background(), record, func(_ *kgo.Record, err error) { // the client has a timeout
+		answered(err)
+		done()
+		g.memory.Release(size)
+	})
 	return nil
 }
 

@@ -34,7 +34,9 @@ func NewFeature(c *core.Server) (route.Feature, *Ingest, error) {
 	events.Orders = c.Tables.Orders
 	routes := &Routes{Server: c.Routes, Events: events,
 		AdmitImport: func() error { return c.Admit(imports.PrepareFolder) }}
-	return routes.Feature(), events, nil
+	feature := routes.Feature()
+	feature.Tasks = append(feature.Tasks, route.Task{Name: "outbox", Run: events.outbox.Run, IsFoundation: true})
+	return feature, events, nil
 }
 
 // Feature returns what the feature adds to a view server.
