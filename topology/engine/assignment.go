@@ -168,6 +168,14 @@ func (a *assignment) lost() {
 	a.tell()
 }
 
+// rejoin ends the generation, so that a new client joins the group.
+func (a *assignment) rejoin(why error) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.changed = why
+	a.tell()
+}
+
 // has tells whether a partition is still this instance's.
 func (a *assignment) has(g *grant) bool {
 	a.mu.Lock()

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"fmt"
@@ -61,6 +62,7 @@ type counting struct {
 	ready   func(*kgo.Record) error // of the first group; nil: all records are
 	old     string                  // name of an instance that rebalances as earlier versions do
 	begins  func(partition int32)   // nil, or hears of each partition that an instance begins to process in the first group
+	session time.Duration           // 0 means endless
 
 	adds   func(*Runtime, goka.Context) // if set, called before the second group adds a record to its row
 	latest [2]*Runtime                  // the groups of the instance that was started last
@@ -99,7 +101,8 @@ func (c *counting) start(t *testing.T, instance, dir string, g Guarantee) (stop 
 	t.Helper()
 	log := slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelInfo}))
 	cfg := Config{Kafka: client.Config{Brokers: c.brokers}, Instance: instance, DataDir: dir, Guarantee: g, CommitInterval: 20 * time.Millisecond,
-		SessionTimeout: endless, Heartbeat: 300 * time.Millisecond, Logger: log, Idle: time.Hour, LeaveOnStop: true, RecoverAhead: true}
+		SessionTimeout: cmp.Or(c.session, endless), Heartbeat: 300 * time.Millisecond, Logger: log,
+		Idle: time.Hour, LeaveOnStop: true, RecoverAhead: true}
 	first, err := New(cfg, c.first(), func(rt *Runtime) Spec {
 		added := make([]map[string]uint64, c.parts)
 		for i := range added {

@@ -10,6 +10,7 @@ import (
 	"github.com/IBM/sarama"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"weir/internal/dev/testkit/losstest"
 	"weir/topology/client"
 )
 
@@ -63,4 +64,39 @@ func TestAGroupNeverProcessesARecordTwiceWhenItsClientGoesBack(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestRunningGroupsCountEachRecordOnceAfterARestoreOfKafka(t *testing.T) {
+	k, dir := losstest.Start(t), t.TempDir()
+	c := newCounting(t, k.Config.Brokers, 1)
+	c.session = 6 * time.Second
+	send := func(n int) {
+		cl := newClient(t, c.brokers)
+		for range n {
+			k.Must(cl.ProduceSync(t.Context(), &kgo.Record{Topic: c.in(), Key: []byte("k"), Value: []byte("x")}).FirstErr())
+		}
+	}
+	expect := func(n uint64) {
+		k.Until("the records are counted", func() bool { return c.rows(t, c.second())["k"] >= n })
+		if got := c.rows(t, c.second())["k"]; got != n {
+			t.Fatalf("counted %d records, want %d", got, n)
+		}
+	}
+	stop := c.start(t, "a", dir, ExactlyOnce)
+	defer func() { stop() }()
+	send(10)
+	expect(10)
+
+	// The snapshot keeps a member id that the instance no longer has after a restart.
+	k.Snapshot()
+	taken := time.Now()
+	stop()
+	stop = c.start(t, "a", dir, ExactlyOnce)
+	send(10)
+	expect(20)
+	k.Until("the snapshot's session has expired", func() bool { return time.Since(taken) > c.session })
+
+	k.Restore(func(client.Config) {})
+	send(15)
+	expect(25)
 }
