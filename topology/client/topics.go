@@ -207,6 +207,11 @@ func create(ctx context.Context, adm *kadm.Client, missing, specs []TopicSpec, h
 			replication = int16(min(maxReplication, len(meta.Brokers)))
 		}
 		err := createTopic(ctx, adm, s, replication)
+		if s.Retention < 0 && (errors.Is(err, kerr.InvalidConfig) || errors.Is(err, kerr.PolicyViolation) ||
+			errors.Is(err, kerr.InvalidRequest)) { // some services have a maximum retention
+			s.Retention = 0
+			err = createTopic(ctx, adm, s, replication)
+		}
 		switch {
 		case err == nil:
 		case errors.Is(err, kerr.TopicAlreadyExists):
@@ -313,6 +318,9 @@ func (s TopicSpec) Configs(replication int16) map[string]*string {
 	}
 	if replication >= maxReplication { // what is acknowledged survives the loss of any broker; Kafka's default of 1 doesn't promise that
 		c[minInSync] = value("2")
+	}
+	if s.Retention < 0 { // see Forever
+		c["retention.ms"], c["retention.bytes"] = value("-1"), value("-1")
 	}
 	if s.Retention > 0 {
 		c["retention.ms"] = value(strconv.FormatInt(s.Retention.Milliseconds(), 10))

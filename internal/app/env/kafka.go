@@ -80,8 +80,12 @@ func (e *Env) EnsureTopics(ctx context.Context, specs []client.TopicSpec) error 
 	}
 	defer adm.Close()
 	_, err = client.PrepareTopics(ctx, adm, specs)
-	if err = e.checked(err); err != nil || !e.IsGiven("topics.retention") {
+	if err := e.checked(err); err != nil {
 		return err
+	}
+	e.removeLimits(ctx, adm, specs)
+	if !e.IsGiven("topics.retention") {
+		return nil
 	}
 	commands, err := otherRetentions(ctx, adm, e.Names().Own(), specs)
 	if err != nil {
@@ -92,6 +96,19 @@ func (e *Env) EnsureTopics(ctx context.Context, specs []client.TopicSpec) error 
 			"command", command)
 	}
 	return nil
+}
+
+// removeLimits stops Kafka from expiring the records of topics that must keep them, but were created with a retention.
+func (e *Env) removeLimits(ctx context.Context, adm *kadm.Client, specs []client.TopicSpec) {
+	for _, s := range specs {
+		if s.Retention != client.Forever {
+			continue
+		}
+		if limit, err := client.KeepForever(ctx, adm, s.Name); err != nil && limit > 0 {
+			e.Logger.Warn("topic has a retention; waiting dead letters only outlast it while a view server runs",
+				"error", err)
+		}
+	}
 }
 
 // otherRetentions are the commands that give weir's existing streams the retention that the specs ask for.
@@ -127,7 +144,11 @@ func (e *Env) Ensure(ctx context.Context, specs []client.TopicSpec) error {
 		return err
 	}
 	defer adm.Close()
-	return e.checked(client.EnsureTopics(ctx, adm, specs))
+	if err := e.checked(client.EnsureTopics(ctx, adm, specs)); err != nil {
+		return err
+	}
+	e.removeLimits(ctx, adm, specs)
+	return nil
 }
 
 // checked reports what is wrong with topics. What weir can work with is only a warning.
