@@ -52,6 +52,8 @@ type Config struct {
 	// Delivered names the compacted topics, with any prefix, whose readers act on each record. Compaction copies records
 	// to the end of the log, where those would read them again. So these topics keep everything, and must be small.
 	Delivered []string
+	// Kept names the streams, with any prefix, to which no limit of age or size applies. Their readers trim them.
+	Kept []string
 
 	Partitions int // of topics created without a count
 	// SyncWrites puts writes on the disk before any client learns of them, so that they survive a power cut. Without it,
@@ -249,12 +251,9 @@ func (b *Broker) Addr() string { return b.addr }
 // Dial connects a client of this process without a socket, whatever address it asks for: it has the form of kgo.Dialer.
 func (b *Broker) Dial(context.Context, string, string) (net.Conn, error) { return b.ln.dial() }
 
-// KeepUnread keeps what these groups have yet to read, however long they have no members. Other groups count for an hour.
-func (b *Broker) KeepUnread(groups ...string) {
-	for _, g := range groups {
-		b.tidier.always.Store(g, true)
-	}
-}
+// KeepUnread keeps what a group has yet to read, however long it has no members. Other groups count for an hour. Of the
+// given topics, it also keeps everything until the group has committed an offset, even if it has never joined.
+func (b *Broker) KeepUnread(group string, topics ...string) { b.tidier.always.Store(group, topics) }
 
 // Close stops serving. What is open then is as after a kill: the next start resumes the transactions of other programs
 // and aborts those of this process, and members of groups join again.

@@ -19,6 +19,26 @@ func (f afterListOffsets) OnBrokerRead(_ kgo.BrokerMetadata, key int16, _ int, _
 	}
 }
 
+func TestNoLimitDeletesKeptTopicsOrWhatAGroupHasYetToJoinFor(t *testing.T) {
+	b := quiet(t, Config{DataDir: t.TempDir(), Retention: time.Hour, RetentionBytes: 1, Kept: []string{"letters"}})
+	b.KeepUnread("weir-orders", "orders")
+	cl := client(t, b.Addr())
+	starts := map[string]int64{"shop-letters": 0, "orders": 0, "other": 49}
+	for topic := range starts {
+		create(t, cl, topic, 1, config("retention.ms", "3600000"))
+		fill(t, t.Context(), cl, topic, 50, time.Now().Add(-2*time.Hour))
+	}
+
+	if err := b.tidier.tidy(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	for topic, want := range starts {
+		if got := b.cluster.PartitionInfo(topic, 0).LogStartOffset; got != want {
+			t.Errorf("%s starts at %d, want %d", topic, got, want)
+		}
+	}
+}
+
 func TestRetentionKeepsARecordThatArrivesDuringItsCheck(t *testing.T) {
 	b := quiet(t, Config{DataDir: t.TempDir()})
 	cl, retention := client(t, b.Addr()), config("retention.ms", "3600000")

@@ -42,7 +42,7 @@ type tidier struct {
 	done     sync.WaitGroup
 
 	readers map[string]*readers // groups that count
-	always  sync.Map            // groups that also count after long without members
+	always  sync.Map            // groups that also count after long without members, with their topics
 	tables  *partitionFile[tableState]
 	ends    map[partition][]tableEnd // of the last TableLag, the oldest first
 	warned  map[string]time.Time     // topics by when their backlog was last reported
@@ -132,7 +132,7 @@ func (t *tidier) tidy(ctx context.Context) error {
 	errs := []error{t.state.fit(ctx, t.adm), t.producers.tidy(ctx)}
 	for _, name := range topics.Names() {
 		info := t.cluster.TopicInfo(name)
-		if info == nil || t.isDelivered(name) && isTable(info) {
+		if info == nil || t.isDelivered(name) && isTable(info) || isAmong(name, t.cfg.Kept) {
 			continue // deleted meanwhile, or to be left as it is
 		}
 		if isTable(info) {
@@ -153,8 +153,11 @@ func isTable(topic *kfake.TopicInfo) bool {
 }
 
 // isDelivered reports whether a topic is one of Config.Delivered.
-func (t *tidier) isDelivered(topic string) bool {
-	return slices.ContainsFunc(t.cfg.Delivered, func(name string) bool { return strings.HasSuffix(topic, name) })
+func (t *tidier) isDelivered(topic string) bool { return isAmong(topic, t.cfg.Delivered) }
+
+// isAmong reports whether a topic has one of the names, with any prefix.
+func isAmong(topic string, names []string) bool {
+	return slices.ContainsFunc(names, func(name string) bool { return strings.HasSuffix(topic, name) })
 }
 
 // expireRows applies the retention time of a table that has one, and whose policy is compact,delete.
@@ -274,9 +277,6 @@ func (t *tidier) unread(ctx context.Context) (kadm.Offsets, error) {
 		}
 	}
 	maps.DeleteFunc(t.readers, func(g string, _ *readers) bool { _, ok := groups[g]; return !ok })
-	if len(live) == 0 {
-		return nil, nil
-	}
 	if len(members) > 0 {
 		described, err := t.adm.DescribeGroups(ctx, members...)
 		if err != nil {
@@ -295,7 +295,24 @@ func (t *tidier) unread(ctx context.Context) (kadm.Offsets, error) {
 			unread.Add(kadm.Offset{Topic: topic, Partition: p, At: at, LeaderEpoch: -1})
 		}
 	}
-	for _, r := range t.adm.FetchManyOffsets(ctx, live...) {
+	var committed kadm.FetchOffsetsResponses
+	if len(live) > 0 {
+		committed = t.adm.FetchManyOffsets(ctx, live...)
+	}
+	// A group hasn't read a partition of its topics for which it has no offset.
+	keepUncommitted := func(group string, topics []string) {
+		for _, topic := range topics {
+			for _, p := range t.cluster.PartitionInfos(topic) {
+				if o, ok := committed[group].Fetched.Lookup(topic, p.Partition); !ok || o.At < 0 {
+					lower(topic, p.Partition, 0)
+				}
+			}
+		}
+	}
+	for group, topics := range t.always.Range {
+		keepUncommitted(group.(string), topics.([]string))
+	}
+	for _, r := range committed {
 		if errors.Is(r.Err, kerr.GroupIDNotFound) {
 			continue // deleted meanwhile
 		}
@@ -312,13 +329,7 @@ func (t *tidier) unread(ctx context.Context) (kadm.Offsets, error) {
 				}
 			}
 		}
-		for topic := range t.readers[r.Group].topics {
-			for _, p := range t.cluster.PartitionInfos(topic) {
-				if o, ok := r.Fetched.Lookup(topic, p.Partition); !ok || o.At < 0 {
-					lower(topic, p.Partition, 0)
-				}
-			}
-		}
+		keepUncommitted(r.Group, slices.Collect(maps.Keys(t.readers[r.Group].topics)))
 	}
 	return unread, nil
 }
