@@ -125,7 +125,7 @@ func (n *Node) startBroker(network broker.Network) (*broker.Broker, error) {
 	kafka, err := broker.Start(broker.Config{
 		Listen: n.Up.KafkaListen, DataDir: n.BrokerDir(), Partitions: n.Topics.Partitions, Network: network,
 		Retention: n.Up.Retention, RetentionBytes: int64(n.Up.RetentionBytes),
-		Delivered: topology.Delivered(), Password: password,
+		Delivered: topology.Delivered(), Kept: []string{topology.DeadLetters}, Password: password,
 		TableLag: engine.ThriftyLag * 3 / 2, SyncWrites: true, Logger: n.Logger.With("part", "broker"),
 	})
 	if err != nil {
@@ -200,7 +200,7 @@ func (n *Node) ensureUp(ctx context.Context, kafka *broker.Broker) error {
 	}
 	graph, err := n.Topology()
 	for _, group := range graph.Groups {
-		kafka.KeepUnread(group.Name)
+		kafka.KeepUnread(group.Name, group.Reads...)
 	}
 	return err
 }
