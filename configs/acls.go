@@ -97,7 +97,11 @@ func (c *Config) OptionalACLs(command string) ([]client.ACL, error) {
 		if slices.ContainsFunc(inputs, func(in Input) bool { return in.Rekeyed }) {
 			a.Allow(client.GroupACL, n.In(topology.GroupOrders), client.OpDelete)
 		}
+	case ACLsOfTopics: // earlier releases created this topic with a retention
+		a.Allow(client.TopicACL, n.In(topology.DeadLetters), client.OpAlterConfigs)
 	case ACLsOfServe:
+		// The server removes that retention, and deletes handled dead letters itself.
+		a.Allow(client.TopicACL, n.In(topology.DeadLetters), client.OpAlterConfigs, client.OpDelete)
 		for _, s := range append(specs, c.OptionalTopics()...) { // the server and the doctor check cleanup.policy
 			a.Allow(client.TopicACL, s.Name, client.OpDescribeConfigs)
 		}

@@ -25,6 +25,8 @@ func (c *Config) Topic(name string) client.TopicSpec {
 		spec.Retention = c.Access.AuditRetention
 	case name == topology.Assessments:
 		spec.Retention = c.Decide.Retention
+	case name == topology.DeadLetters: // view servers delete the handled ones
+		spec.Retention = client.Forever
 	case t.Cleanup == client.Delete:
 		spec.Retention = c.Topics.Retention
 	}

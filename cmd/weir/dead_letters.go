@@ -185,7 +185,7 @@ func printLetters(w io.Writer, l *deadletter.Listing) {
 	slices.Sort(counts)
 	fmt.Fprintf(w, "%d of %d; by reason: %s\n", len(l.Letters), l.Total, strings.Join(counts, ", "))
 	if l.LeftOut > 0 {
-		fmt.Fprintf(w, "about %d older dead letters were not read\n", l.LeftOut)
+		fmt.Fprintf(w, "%d more dead letters are stored, and are listed once earlier ones have been deleted\n", l.LeftOut)
 	}
 }
 
@@ -197,6 +197,8 @@ func replayWord(m *deadletter.Letter) string {
 		return "corrected"
 	case m.Replayed != nil:
 		return "done"
+	case m.Counted != nil:
+		return "counted"
 	case m.Replay.Can:
 		return "yes"
 	case m.Replay.Force:
@@ -245,6 +247,8 @@ func newDeadLettersShow(sys system) *cobra.Command {
 			}
 			fmt.Fprintf(w, "%s\tby %s at %s, written to %s\n", done, env.Printable(l.Replayed.Author),
 				l.Replayed.At.Local().Format(time.RFC3339), l.Replayed.Place)
+		case l.Counted != nil:
+			fmt.Fprintf(w, "counted\tits event has since arrived as %s\n", l.Counted.Place)
 		default:
 			fmt.Fprintf(w, "replay\t%s\n", strings.TrimSuffix(replayWord(l)+": "+env.Printable(l.Replay.Why), ": "))
 		}
@@ -252,7 +256,11 @@ func newDeadLettersShow(sys system) *cobra.Command {
 		if err := w.Flush(); err != nil {
 			return err
 		}
-		_, err = fmt.Fprintf(a.out, "\n%s\n", cmp.Or(l.Value.Text, l.Value.Base64))
+		value := cmp.Or(l.Value.Text, l.Value.Base64)
+		if l.Hidden {
+			value = "only admins can see the key, value and headers"
+		}
+		_, err = fmt.Fprintf(a.out, "\n%s\n", value)
 		return err
 	})
 }

@@ -40,7 +40,7 @@ func newVitals(c *core.Server, book func() *rulebook.Book, imports Imports, lead
 			began := imports.LatestSince()
 			return vitals.Import{BeganAt: began, IsUnfinished: imports.UnfinishedSince().Equal(began)}
 		},
-		Letters:  letters.List,
+		Letters:  letters.Backlog,
 		OwnTopic: cfg.IncidentEventsTopic().Name,
 		Leads:    leads,
 		Zone:     func() *time.Location { return c.Catalogue.CurrentShop().Location() },

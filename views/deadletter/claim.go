@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/topology/client"
+	"weir/topology/event"
 )
 
 // Two servers may be asked to send the same letter at once, and two corrections of it may have different event ids. So
@@ -124,7 +125,15 @@ func (r *Reader) standings(ctx context.Context, ids []ID, spans map[int32]client
 	}
 	found, claims := map[ID]*standing{}, map[claimKey]string{}
 	err := client.EachRecord(ctx, r.cfg.Kafka, r.cfg.Topic, spans, func(rec *kgo.Record) error {
-		switch l, n := decode(rec, 0); {
+		isLetter := headerOf(rec, event.HeaderReason) != ""
+		if isLetter && !isWanted[ID{rec.Partition, rec.Offset}] && headerOf(rec, headerMovedFrom) == "" {
+			return nil // decoding a flood of others would take long
+		}
+		l, n := decode(rec, 0)
+		if l != nil && l.movedFrom != nil && found[*l.movedFrom] != nil && found[*l.movedFrom].At.Equal(l.At) {
+			delete(found, *l.movedFrom)
+		}
+		switch {
 		case l != nil && isWanted[l.id]:
 			found[l.id] = &standing{Letter: l}
 		case n != nil && found[n.letter] != nil:
@@ -154,10 +163,16 @@ func (s *standing) obstacle() string {
 		return s.Replayed.Author + " replayed it at " + s.Replayed.At.Format(time.RFC3339)
 	case s.Dismissed != nil:
 		return s.Dismissed.Author + " dismissed it at " + s.Dismissed.At.Format(time.RFC3339)
+	case s.Counted != nil:
+		return alreadyCounted(s.Counted.Place)
 	case s.isClaimed:
 		return beingSent
 	}
 	return ""
+}
+
+func alreadyCounted(place Position) string {
+	return "this event has already been counted, from " + place.String()
 }
 
 const beingSent = "somebody else is sending it right now"

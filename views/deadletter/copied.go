@@ -12,7 +12,7 @@ import (
 func Readdress(r *kgo.Record, newID func(ID) (ID, bool)) (headers []kgo.RecordHeader, useful bool) {
 	headers = slices.Clone(r.Headers)
 	for i, h := range headers {
-		if h.Key != HeaderLetter && h.Key != HeaderReplay {
+		if h.Key != HeaderLetter && h.Key != HeaderReplay && h.Key != headerMovedFrom {
 			continue
 		}
 		old, err := ParseID(string(h.Value))
@@ -23,6 +23,8 @@ func Readdress(r *kgo.Record, newID func(ID) (ID, bool)) (headers []kgo.RecordHe
 			headers[i].Value = []byte(id.String())
 		} else if h.Key == HeaderLetter {
 			return nil, false
+		} else if h.Key == headerMovedFrom { // another letter may get that id
+			headers[i].Value = nil
 		}
 	}
 	return headers, true

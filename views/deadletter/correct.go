@@ -63,6 +63,12 @@ func (r *Reader) Correct(ctx context.Context, id ID, c *LetterCorrection) (*Lett
 	if out.Why == "" && refusal != nil {
 		out.Why = spelling.Shorten(refusal.Error(), maxDetail)
 	}
+	if out.Why == "" && r.cfg.Tracer != nil {
+		// If the table can't say, send it: a duplicate changes nothing.
+		if place, _ := r.cfg.Tracer.Original(l, record.Key, record.Value); place != nil {
+			out.Why = alreadyCounted(*place)
+		}
+	}
 	if out.Why != "" {
 		return out, nil
 	}
@@ -71,7 +77,7 @@ func (r *Reader) Correct(ctx context.Context, id ID, c *LetterCorrection) (*Lett
 		return out, nil
 	}
 
-	if !bytes.Equal(record.Key, rec.Key) {
+	if !bytes.Equal(record.Key, rec.Key) || l.Place.Offset < 0 {
 		if err := r.partitionByKey(ctx, record); err != nil {
 			return nil, client.Diagnose(r.cfg.Kafka, err)
 		}
@@ -139,7 +145,7 @@ func (r *Reader) sendOnce(ctx context.Context, letter, record *kgo.Record, autho
 		return nil, "", err
 	}
 	place = &Position{record.Topic, record.Partition, record.Offset}
-	note := noteOf(letter, id, *place, author)
+	note := noteOf(letter.Topic, id, *place, author)
 	note.Headers = append(note.Headers, newHeader(headerAction, actionCorrect))
 	if err := cl.ProduceSync(ctx, note).FirstErr(); err != nil {
 		return nil, "", fmt.Errorf("the correction was written to %s, but the dead letter still shows as waiting; "+

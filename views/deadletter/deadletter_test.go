@@ -193,7 +193,7 @@ func TestAReplayedRecordIsTheOriginalAndMarked(t *testing.T) {
 	if want := []string{"trace=abc", "weir-replay=3@17", "weir-replays=3"}; !slices.Equal(headers, want) {
 		t.Errorf("%v, want %v", headers, want)
 	}
-	_, n := decode(noteOf(rec, l.id, Position{"payments", 2, 99}, "ada"), listedValue)
+	_, n := decode(noteOf(rec.Topic, l.id, Position{"payments", 2, 99}, "ada"), listedValue)
 	if n == nil || n.letter != l.id || n.Author != "ada" || n.Place.String() != "payments/2@99" {
 		t.Errorf("%+v", n)
 	}
@@ -203,16 +203,16 @@ func TestAReplayedRecordIsTheOriginalAndMarked(t *testing.T) {
 func TestPagesAreTheWholeList(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		x := newIndex()
-		var all []*Letter
+		var all []*entry
 		for i := range rapid.IntRange(0, 60).Draw(t, "letters") {
 			l := &Letter{At: noon.Add(time.Duration(rapid.IntRange(0, 9).Draw(t, "at")) * time.Second), id: ID{int32(rapid.IntRange(0, 3).Draw(t, "partition")), int64(i)},
 				Reason: rapid.SampledFrom([]event.Reason{event.ReasonJSON, event.ReasonFuture}).Draw(t, "reason"), Place: Position{Topic: "orders"}}
 			if rapid.Bool().Draw(t, "replayed") {
 				l.Replayed = &ReplayNote{}
 			}
-			all = append(all, l)
+			all = append(all, entryOf(l, l.At))
+			x.add(all[i], nil)
 		}
-		x.add(all, nil)
 		f := &Filter{Reasons: rapid.SampledFrom([][]string{nil, {"json"}}).Draw(t, "reasons"), Replayed: rapid.SampledFrom([]string{"", "exclude", "only"}).Draw(t, "f")}
 		var want []ID
 		for _, l := range slices.SortedFunc(slices.Values(all), newer) {
@@ -223,11 +223,11 @@ func TestPagesAreTheWholeList(t *testing.T) {
 		limit := rapid.IntRange(1, 10).Draw(t, "limit")
 		var got []ID
 		for cursor := ""; ; {
-			p, err := x.page(f, cursor, limit)
-			if err != nil || p.Total != len(want) || len(p.Letters) > limit {
+			p, entries, err := x.page(f, cursor, limit)
+			if err != nil || p.Total != len(want) || len(entries) > limit {
 				t.Fatalf("%v %+v", err, p)
 			}
-			for _, l := range p.Letters {
+			for _, l := range entries {
 				got = append(got, l.id)
 			}
 			if cursor = p.Next; cursor == "" {
@@ -240,19 +240,60 @@ func TestPagesAreTheWholeList(t *testing.T) {
 	})
 }
 
-func TestTheIndexIsBounded(t *testing.T) {
+func TestAFloodCannotDisplaceLettersOfAnotherReason(t *testing.T) {
 	x := newIndex()
-	var many []*Letter
-	for i := range maxLetters + 10 {
-		many = append(many, &Letter{At: noon.Add(time.Duration(i) * time.Second), id: ID{0, int64(i)}})
+	add := func(offset int64, reason event.Reason) {
+		x.add(entryOf(&Letter{At: noon, id: ID{0, offset}, Reason: reason}, noon), nil)
 	}
-	x.add(many, nil)
-	if len(x.letters) != maxLetters || len(x.byID) != maxLetters || x.leftOut != 10 || x.byID[ID{0, 9}] != nil || x.byID[ID{0, 10}] == nil {
-		t.Errorf("%d letters, %d left out", len(x.letters), x.leftOut)
+	add(0, event.ReasonBadMoney)
+	for i := range int64(maxOfGroup + 10) {
+		add(1+i, event.ReasonJSON)
 	}
-	x.forget(func(id ID) bool { return id.Offset < 100 })
-	if len(x.letters) != maxLetters-90 || len(x.byID) != maxLetters-90 {
-		t.Errorf("%d letters after the topic has lost some", len(x.letters))
+	add(maxOfGroup+11, event.ReasonBadMoney)
+
+	p, _, _ := x.page(&Filter{}, "", 0)
+	if p.Reasons["bad_money"].Count != 2 || p.Reasons["json"].Count != maxOfGroup || x.leftOut != 10 {
+		t.Errorf("%+v, and %d left out", p.Reasons, x.leftOut)
+	}
+
+	// Nobody has seen the letters that were left out, so they outlast all others.
+	for e := range x.all() {
+		e.Dismissed = &DismissalNote{At: noon}
+	}
+	if cut := x.plan(Retention{Handled: time.Hour}, noon.Add(2*time.Hour)).cuts[0]; cut != maxOfGroup+1 {
+		t.Errorf("the sweep deletes up to %d, want %d", cut, maxOfGroup+1)
+	}
+}
+
+func TestTheBacklogCountsAllLettersSinceNoneWasWaiting(t *testing.T) {
+	x := newIndex()
+	minute := func(n int) time.Time { return noon.Add(time.Duration(n) * time.Minute) }
+	for i, c := range []struct {
+		topic            string
+		refused, handled int
+	}{{"orders", 0, 5}, {"orders", 10, 25}, {"orders", 20, 35}, {"orders", 30, 0}, {"events", 31, 0}, {"orders", 90, 0}} {
+		l := &Letter{At: minute(c.refused), id: ID{0, int64(i)}, Place: Position{Topic: c.topic}}
+		if c.handled > 0 {
+			l.Dismissed = &DismissalNote{At: minute(c.handled)}
+		}
+		x.add(entryOf(l, l.At), nil)
+	}
+	if got, want := x.backlog(minute(60), "events"), (Backlog{Waiting: 2, Recent: 1, Refused: 4}); got != want {
+		t.Errorf("got %+v, want %+v", got, want)
+	}
+}
+
+func TestALetterWithoutItsRecordQuotesNothing(t *testing.T) {
+	for _, reason := range []event.Reason{event.ReasonBadMoney, event.ReasonJSON, event.ReasonPanic, event.ReasonWebhook} {
+		cause := &event.Malformed{Reason: reason, Field: "total", Detail: "found secret"}
+		l, _ := decode(refused(0, 1, cause, "secret", `{"id":"e-1","order_id":"o-1","phone":"secret"}`,
+			header("secret", "secret")), listedValue)
+		l.Replay = judge(l, map[string]Check{"payments": func(_, _ []byte) error { return cause }}, nil, nil)
+
+		shown := l.withoutRecord()
+		if text := fmt.Sprintf("%+v", *shown); strings.Contains(text, "secret") || shown.OrderID != "o-1" {
+			t.Errorf("%s: %s", reason, text)
+		}
 	}
 }
 
@@ -263,15 +304,15 @@ func TestCountsLeaveTheirOwnFilterOut(t *testing.T) {
 		if i > 3 {
 			l.Reason = event.ReasonFuture
 		}
-		x.add([]*Letter{l}, nil)
+		x.add(entryOf(l, l.At), nil)
 	}
-	p, err := x.page(&Filter{Reasons: []string{"json"}}, "", 10)
+	p, _, err := x.page(&Filter{Reasons: []string{"json"}}, "", 10)
 	if err != nil || p.Total != 4 || p.Reasons["json"].Count != 4 || p.Reasons["json"].Can != 2 || p.Reasons["future"].Count != 2 || p.Topics["t0"] != 2 ||
 		!p.Reasons["json"].Last.Equal(noon.Add(3*time.Second)) {
 		t.Errorf("%v %+v", err, p)
 	}
 	for _, cursor := range []string{"x", "1.2", "1.2.3.4", "-1.0.0", "1.2.x"} {
-		if _, err := x.page(&Filter{}, cursor, 10); err == nil {
+		if _, _, err := x.page(&Filter{}, cursor, 10); err == nil {
 			t.Errorf("%q is a cursor", cursor)
 		}
 	}

@@ -39,11 +39,10 @@ func (r *Reader) noteAll(ctx context.Context, o *Order, action string, applies f
 ) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), replayWithin) // a client may leave at any time
 	defer cancel()
-	r.markOutdated()
-	if err := r.look(ctx); err != nil {
+	ids, left, err := r.wanted(ctx, o, oldestFirst)
+	if err != nil {
 		return nil, err
 	}
-	ids, left := r.wanted(ctx, o, oldestFirst)
 	spans, err := r.spansToEnd(ctx, ids)
 	if err != nil {
 		return nil, client.Diagnose(r.cfg.Kafka, err)

@@ -8,13 +8,19 @@
 //
 //	letter.go   what a dead letter is: decoded from its record, shown within bounds (pure)
 //	reason.go   what each reason means and what to do about it; may a letter be replayed (pure)
-//	index.go    the newest letters: filters, counts, pages (pure)
+//	fate.go     whether a letter is waiting, or how it was handled (pure)
+//	hide.go     what users other than admins see of a letter (pure)
+//	index.go    a small entry for each letter: filters, counts, pages (pure)
+//	backlog.go  the counts for monitors
 //	reader.go   reading the topic on demand, within limits of time and memory (Kafka)
 //	replay.go   writing letters back (Kafka)
 //	correct.go  sending another record in a letter's place (Kafka)
 //	dismiss.go  taking letters off the waiting list, and back (Kafka)
 //	claim.go    keeping two senders from sending one letter (Kafka)
-//	older.go    finding letters to replay that the index has left out (Kafka)
+//	tend.go     the task that looks after the letters in a view server
+//	counted.go  finding letters whose event or order has since arrived
+//	sweep.go    deleting handled letters in time, and keeping waiting ones
+//	moved.go    copying letters to the end of their partition (Kafka)
 //	copied.go   keeping notes beside letters that were copied to other offsets (pure)
 //	spans.go    which offsets of the topic are committed (Kafka)
 //	routes.go   the feature and its routes; routes_repair.go: those that correct and dismiss

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -98,6 +99,16 @@ func (p *post) list(f *Filter) *Listing {
 	return l
 }
 
+// keys returns the keys of the letters that a filter lists.
+func (p *post) keys(f *Filter) string {
+	p.t.Helper()
+	var keys []string
+	for _, l := range p.list(f).Letters {
+		keys = append(keys, l.Key.Text)
+	}
+	return strings.Join(keys, " ")
+}
+
 func taken(_, _ []byte) error { return nil }
 
 func TestATopicThatIsNotThereHoldsNoLetters(t *testing.T) {
@@ -131,24 +142,50 @@ func TestManyWhoAskAskTheBrokerOnce(t *testing.T) {
 	}
 }
 
-func TestOnlyTheNewestLettersAreRead(t *testing.T) {
+func TestADismissedFloodDoesNotHideWaitingLetters(t *testing.T) {
 	p := openPost(t, taken)
 	p.create(1)
-	const many = 2*maxLetters + 500
-	var records []*kgo.Record
-	for i := range many {
-		records = append(records, refused(0, int64(i), badMoney, fmt.Sprint("o-", i), "{}"))
+	const flood = maxCached + 600
+	records := []*kgo.Record{refused(0, 0, badMoney, "o-1", "{}")}
+	for i := range int64(flood) {
+		records = append(records, refused(0, i, &event.Malformed{Reason: event.ReasonUnknownType}, "noise", "{}"))
 	}
-	p.send(records...)
-	l := p.list(&Filter{})
-	for l.Unread > 0 {
-		l = p.list(&Filter{})
+	p.send(append(records, refused(0, 1, badMoney, "o-2", "{}"))...)
+	for left := 1; left > 0; {
+		done, err := p.Dismiss(t.Context(), &Order{Filter: Filter{Reasons: []string{"unknown_type"}}, Limit: MaxReplay})
+		if err != nil {
+			t.Fatal(err)
+		}
+		left = done.Left
 	}
-	if l.Total != maxLetters || l.Letters[0].ID != fmt.Sprintf("0@%d", many-1) || l.LeftOut == 0 {
-		t.Errorf("%d letters, %d left out, the newest %s", l.Total, l.LeftOut, l.Letters[0].ID)
+
+	if got := p.keys(&Filter{Replayed: "exclude"}); got != "o-2 o-1" {
+		t.Errorf("waiting: %s", got)
 	}
-	if old, err := p.Get(t.Context(), ID{0, 3}); err != nil || old.Key.Text != "o-3" { // one that is not among them can be read all the same
-		t.Errorf("%v %+v", err, old)
+	if l := p.list(&Filter{Handled: true}); l.Total != flood || len(l.Letters) != 500 || l.Letters[0].Dismissed == nil {
+		t.Errorf("%d handled, of which %d are listed", l.Total, len(l.Letters))
+	}
+}
+
+func TestALogThatHasLostRecordsAndGrownAgainIsReadAnew(t *testing.T) {
+	p := openPost(t, taken)
+	p.create(1)
+	lost := refused(0, 0, badMoney, "o-1", "{}")
+	if err := p.cl.ProduceSync(t.Context(), lost).FirstErr(); err != nil {
+		t.Fatal(err)
+	}
+	p.list(&Filter{})
+	if _, err := p.adm.DeleteTopic(t.Context(), lettersTopic); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := p.adm.CreateTopic(t.Context(), 1, 1, nil, lettersTopic); err != nil {
+		t.Fatal(err)
+	}
+	p.cl.PurgeTopicsFromClient(lettersTopic)
+	p.send(refused(0, 0, badMoney, "o-2", "{}"), refused(0, 1, badMoney, "o-3", "{}"))
+
+	if got := p.keys(&Filter{}); got != "o-3 o-2" {
+		t.Errorf("listed: %s", got)
 	}
 }
 
@@ -288,10 +325,10 @@ func TestABrokerThatIsAwayIsToldSo(t *testing.T) {
 	}
 }
 
-func TestLettersBeyondTheIndexAreReplayedOldestFirst(t *testing.T) {
+func TestLettersBeyondTheCacheAreReplayedOldestFirst(t *testing.T) {
 	p := openPost(t, taken)
 	p.create(3)
-	const many = 2*maxLetters + 500
+	const many = 2*maxCached + 500
 	var records []*kgo.Record
 	for i := range many {
 		records = append(records, refused(0, int64(i), badMoney, fmt.Sprint("o-", i), "{}"))
@@ -311,7 +348,7 @@ func TestLettersBeyondTheIndexAreReplayedOldestFirst(t *testing.T) {
 
 // A mapping may ignore most records of its topic. Their letters stay waiting, and mustn't block the others.
 func TestLettersThatStayRefusedDoNotFillAReplay(t *testing.T) {
-	for name, stuck := range map[string]int{"in the index": 20, "beyond the index": maxLetters} {
+	for name, stuck := range map[string]int{"in the cache": 20, "beyond the cache": maxCached} {
 		t.Run(name, func(t *testing.T) {
 			p := openPost(t, func(key, _ []byte) error {
 				if string(key) == "ignored" {

@@ -1,7 +1,9 @@
 package deadletter
 
 import (
+	"bytes"
 	"encoding/base64"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strconv"
@@ -38,6 +40,7 @@ const (
 	actionCorrect = "corrected"
 	actionDismiss = "dismissed"
 	actionRestore = "restored"
+	actionCount   = "counted"
 )
 
 // ID is where a letter stands on the dead-letter topic.
@@ -123,7 +126,7 @@ type Letter struct {
 	At       time.Time      `json:"at" doc:"when the record was rejected"`
 	Reason   event.Reason   `json:"reason"`
 	Detail   string         `json:"detail" doc:"what was found and what was expected"`
-	Place    Position       `json:"place" doc:"position of the rejected record"`
+	Place    Position       `json:"place" doc:"position of the rejected record; the offset is -1 if it has none"`
 	Key      Bytes          `json:"key"`
 	Value    Bytes          `json:"value" doc:"truncated to 1 KiB in lists"`
 	Headers  []LetterHeader `json:"headers" doc:"the record's original headers"`
@@ -137,16 +140,20 @@ type Letter struct {
 	Replayed *ReplayNote    `json:"replayed" doc:"null if it hasn't been replayed"`
 	WhatToDo string         `json:"what_to_do"`
 
+	CustomerID  string         `json:"customer_id,omitempty" doc:"read from the value, if present"`
 	Dismissed   *DismissalNote `json:"dismissed,omitempty" doc:"set if it was dismissed instead of being sent again"`
+	Counted     *CountedNote   `json:"counted,omitempty" doc:"set if its event has since arrived in another record"`
 	Correctable bool           `json:"correctable,omitempty" doc:"a corrected record can be sent in its place"`
+	Hidden      bool           `json:"hidden,omitempty" doc:"key, value and headers are empty, since only admins see them"`
 
 	id         ID
+	movedFrom  *ID    // the letter that this one replaces, if any
 	key, value []byte // kept where the verdict changes with the clock
 	schemaIDs  []kgo.RecordHeader
 }
 
-// isWaiting reports whether nobody has replayed, corrected or dismissed the letter.
-func (l *Letter) isWaiting() bool { return l.Replayed == nil && l.Dismissed == nil }
+// isWaiting reports whether nobody has replayed, corrected or dismissed the letter, and its event is still missing.
+func (l *Letter) isWaiting() bool { return l.fate().isWaiting() }
 
 // framed returns the letter's key and value as the groups would parse them after a replay.
 func (l *Letter) framed(key, value []byte) (_, _ []byte) {
@@ -181,17 +188,8 @@ type note struct {
 	ReplayNote
 }
 
-// applyTo changes a letter as the note says. Once a letter has been sent, it can't be dismissed or restored.
-func (n *note) applyTo(l *Letter) {
-	switch {
-	case n.action == actionRestore:
-		l.Dismissed = nil
-	case n.action != actionDismiss:
-		l.Replayed, l.Dismissed = &n.ReplayNote, nil
-	case l.isWaiting():
-		l.Dismissed = &DismissalNote{At: n.At, Author: n.Author}
-	}
-}
+// applyTo changes a letter as the note says.
+func (n *note) applyTo(l *Letter) { l.setFate(l.fate().after(n)) }
 
 // decode reads a record of the dead-letter topic: a letter, or a note; neither where it is not weir's.
 func decode(r *kgo.Record, valueLimit int) (*Letter, *note) {
@@ -222,8 +220,21 @@ func decode(r *kgo.Record, valueLimit int) (*Letter, *note) {
 	l.WasBytes, l.Receiver = number(own[event.HeaderSize]), own[event.HeaderReceiver]
 	l.ReplayOf, l.Replays = own[HeaderReplay], int(number(own[HeaderReplays]))
 	l.OrderID, l.EventID = event.IDs(r.Value)
+	l.CustomerID = customerIn(r.Value)
 	l.WhatToDo = whatToDo(l.Reason, l.Detail)
+	l.inherit(r)
 	return l, nil
+}
+
+// customerIn returns the customer id of a record in weir's own format, or "".
+func customerIn(value []byte) string {
+	var record struct {
+		ID string `json:"customer_id"`
+	}
+	if !bytes.Contains(value, []byte(`"customer_id"`)) || json.Unmarshal(value, &record) != nil {
+		return ""
+	}
+	return spelling.Shorten(record.ID, shownKey)
 }
 
 // isOwn tells weir's own headers from those that a record came with.

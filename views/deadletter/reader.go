@@ -1,10 +1,12 @@
 package deadletter
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"net/http"
 	"slices"
 	"sync"
@@ -34,23 +36,30 @@ type Config struct {
 	Now     func() time.Time // nil: time.Now
 	// Redact, if set, removes card numbers from a corrected value before it is written to a source topic.
 	Redact func(topic string, value []byte) []byte
+	Tracer Tracer // nil without tables
 }
 
-// Reader keeps the newest letters in memory, for as long as somebody asks: it looks for new ones when it is asked, at most once a
+// Reader keeps an index of the letters in memory, for as long as somebody asks: it looks for new ones when it is asked, at most once a
 // second, however many ask. It holds no connection meanwhile.
 type Reader struct {
 	cfg       Config
 	turn      chan struct{} // of who may look: one at a time
 	replaying chan struct{} // one replay at a time
 
-	mu        sync.Mutex
-	index     *index
-	positions map[int32]int64 // the next offset to read of each partition
-	askedAt   time.Time
-	unread    int64 // records that the last look did not come to
-	err       error // of the last look
-	outdated  bool  // something was written since the last look
+	untraced []*entry // the rest of the present pass through the waiting letters
+
+	mu       sync.Mutex
+	index    *index
+	listed   map[ID]*Letter // a cache of letters as lists show them
+	early    map[ID]*Letter // letters whose verdict changes with the clock
+	askedAt  time.Time
+	unread   int64 // records that the last look did not come to
+	err      error // of the last look
+	outdated bool  // something was written since the last look
 }
+
+// maxCached limits each of a reader's maps of letters, to some 13 MB.
+const maxCached = 5000
 
 // Limits of one look at the topic.
 const (
@@ -67,17 +76,22 @@ func New(cfg Config) *Reader {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}
-	return &Reader{cfg: cfg, turn: make(chan struct{}, 1), replaying: make(chan struct{}, 1), index: newIndex(), positions: map[int32]int64{}}
+	r := &Reader{cfg: cfg, turn: make(chan struct{}, 1), replaying: make(chan struct{}, 1)}
+	r.reset()
+	return r
 }
+
+// reset forgets all that has been read. The caller holds the lock, and has the turn to look.
+func (r *Reader) reset() { r.index, r.listed, r.early = newIndex(), map[ID]*Letter{}, map[ID]*Letter{} }
 
 // Listing is a page with what it does not cover.
 type Listing struct {
 	Page
-	LeftOut int   // older letters that are not looked at: more than the limit of memory
+	LeftOut int   // letters that are not looked at, because their reason and topic have too many
 	Unread  int64 // records of the topic that are still to be read: ask again
 }
 
-// List gives the letters that match, newest first.
+// List gives the letters that match, newest first. With a limit of 0, it only counts them.
 func (r *Reader) List(ctx context.Context, f *Filter, cursor string, limit int) (*Listing, error) {
 	if _, err := parseCursor(cursor); err != nil {
 		return nil, wrongCursor(err)
@@ -85,17 +99,70 @@ func (r *Reader) List(ctx context.Context, f *Filter, cursor string, limit int) 
 	if err := r.look(ctx); err != nil {
 		return nil, err
 	}
+
 	r.mu.Lock()
-	defer r.mu.Unlock()
-	p, err := r.index.page(f, cursor, limit)
+	p, entries, err := r.index.page(f, cursor, limit)
+	letters, fates := map[ID]*Letter{}, map[ID]fate{}
+	var missing []ID
+	for _, e := range entries {
+		fates[e.id] = e.fate
+		if l := cmp.Or(r.early[e.id], r.listed[e.id]); l != nil {
+			letters[e.id] = new(*l)
+		} else {
+			missing = append(missing, e.id)
+		}
+	}
+	leftOut, unread := r.index.leftOut, r.unread
+	r.mu.Unlock()
 	if err != nil {
 		return nil, wrongCursor(err)
 	}
-	for i, l := range p.Letters {
-		c := *l // the index goes on changing its own
-		p.Letters[i] = &c
+
+	if err := r.load(ctx, missing, letters); err != nil {
+		return nil, fmt.Errorf("reading the dead letters: %w", err)
 	}
-	return &Listing{*p, r.index.leftOut, r.unread}, nil
+	for _, e := range entries {
+		if l := letters[e.id]; l != nil { // unless it has just been deleted
+			l.setFate(fates[e.id])
+			p.Letters = append(p.Letters, l)
+		}
+	}
+	return &Listing{*p, leftOut, unread}, nil
+}
+
+// load reads letters from the topic into a map, and into the cache.
+func (r *Reader) load(ctx context.Context, ids []ID, into map[ID]*Letter) error {
+	if len(ids) == 0 {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, replayWithin)
+	defer cancel()
+	return r.pick(ctx, ids, func(rec *kgo.Record) error {
+		l, _ := r.judged(rec, listedValue)
+		if l == nil {
+			return nil
+		}
+		into[l.id] = new(*l)
+
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		if len(r.listed) >= maxCached {
+			clear(r.listed)
+		}
+		if r.index.find(l.id) != nil { // an erasure may have deleted it meanwhile
+			r.listed[l.id] = l
+		}
+		return nil
+	})
+}
+
+// judged is like decode, but also decides what can be done with a letter.
+func (r *Reader) judged(rec *kgo.Record, valueLimit int) (*Letter, *note) {
+	l, n := decode(rec, valueLimit)
+	if l != nil {
+		l.Replay, l.Correctable = judge(l, r.checksFor(l), rec.Key, rec.Value), isCorrectable(l, r.cfg.Sources)
+	}
+	return l, n
 }
 
 func wrongCursor(err error) error {
@@ -103,7 +170,7 @@ func wrongCursor(err error) error {
 }
 
 // ErrNotThere is that there is no such letter, or none any more.
-var ErrNotThere = errors.New("dead letter not found; it may have expired from the topic")
+var ErrNotThere = errors.New("dead letter not found; it may have been deleted or have a new id; list the dead letters again")
 
 // Get reads one letter whole.
 func (r *Reader) Get(ctx context.Context, id ID) (*Letter, error) {
@@ -119,8 +186,7 @@ func (r *Reader) read(ctx context.Context, id ID) (found *Letter, record *kgo.Re
 	ctx, cancel := context.WithTimeout(ctx, lookWithin)
 	defer cancel()
 	err = r.pick(ctx, []ID{id}, func(rec *kgo.Record) error {
-		if l, _ := decode(rec, wholeValue); l != nil {
-			l.Replay, l.Correctable = judge(l, r.checksFor(l), rec.Key, rec.Value), isCorrectable(l, r.cfg.Sources)
+		if l, _ := r.judged(rec, wholeValue); l != nil {
 			found, record = l, rec
 		}
 		return nil
@@ -131,12 +197,41 @@ func (r *Reader) read(ctx context.Context, id ID) (found *Letter, record *kgo.Re
 	if found == nil {
 		return nil, nil, ErrNotThere
 	}
+
 	r.mu.Lock()
-	defer r.mu.Unlock()
-	if l := r.index.byID[id]; l != nil {
-		found.Replayed, found.Dismissed = l.Replayed, l.Dismissed
+	e := *cmp.Or(r.index.find(id), &entry{fate: found.fate()})
+	r.mu.Unlock()
+	if e.isMoved {
+		return nil, nil, ErrNotThere
+	}
+	found.setFate(e.fate)
+
+	// Its event may have arrived since the last round of lookups.
+	if e.isWaiting() && e.lookup != nil {
+		if where, _ := e.lookup(); where.Counted != nil {
+			found.Counted = &CountedNote{At: r.cfg.Now().UTC(), Place: *where.Counted}
+		}
 	}
 	return found, record, nil
+}
+
+// readAll reads to the present end of the topic, however many looks that takes.
+func (r *Reader) readAll(ctx context.Context) error {
+	for {
+		r.markOutdated()
+		if err := r.look(ctx); err != nil {
+			return err
+		}
+		r.mu.Lock()
+		unread := r.unread
+		r.mu.Unlock()
+		if unread == 0 {
+			return nil
+		}
+		if err := ctx.Err(); err != nil {
+			return fmt.Errorf("%d records of the dead-letter topic are still unread; try again: %w", unread, err)
+		}
+	}
 }
 
 // markOutdated makes the next request read the topic, however soon it comes.
@@ -158,7 +253,7 @@ func (r *Reader) look(ctx context.Context) error {
 	since, err, outdated := r.cfg.Now().Sub(r.askedAt), r.err, r.outdated
 	r.outdated = false // now, because this look may miss what is written while it runs
 	if since > dropAfter {
-		r.index, r.positions = newIndex(), map[int32]int64{}
+		r.reset()
 	}
 	r.mu.Unlock()
 	if since >= 0 && since < lookEvery && !outdated {
@@ -181,16 +276,32 @@ func (r *Reader) look(ctx context.Context) error {
 
 // judgeAgain looks at what the clock may have mended.
 func (r *Reader) judgeAgain() {
-	for _, l := range r.index.letters {
-		if l.value != nil {
+	for id, l := range r.early {
+		if e := r.index.find(id); e != nil && e.isWaiting() && !l.Replay.Can {
 			l.Replay = judge(l, r.checksFor(l), l.key, l.value)
+			e.canReplay = l.Replay.Can
 		}
 	}
 }
 
-// offsetsPerLetter sizes how far back a reader starts. It leaves room for commit markers, for the notes of dismissals
-// and undos, and for partitions that have more than their share.
-const offsetsPerLetter = 16
+// follow drops what the topic no longer has. The caller holds the lock.
+func (r *Reader) follow(starts, ends map[int32]int64) {
+	for p, end := range ends {
+		if r.index.positions[p] > end { // the topic was created again, or has lost records
+			r.reset()
+		}
+	}
+	if !r.index.forget(starts) {
+		return
+	}
+
+	isGone := func(id ID, _ *Letter) bool { return id.Offset < starts[id.Partition] }
+	maps.DeleteFunc(r.listed, isGone)
+	maps.DeleteFunc(r.early, isGone)
+	if r.index.leftOut > 0 { // there is room for them now
+		r.reset()
+	}
+}
 
 // catchUp reads to the end of the topic, or as far as time allows: then it tells how many records are left.
 func (r *Reader) catchUp(ctx context.Context) (unread int64, err error) {
@@ -199,70 +310,90 @@ func (r *Reader) catchUp(ctx context.Context) (unread int64, err error) {
 		return 0, err
 	}
 	r.mu.Lock()
-	r.index.forget(func(id ID) bool {
-		anew := r.positions[id.Partition] > ends[id.Partition] // the topic has been deleted meanwhile
-		return anew || id.Offset < starts[id.Partition]
-	})
-	todo := map[int32]client.Span{}
-	most := offsetsPerLetter * int64(maxLetters) / int64(len(ends))
+	r.follow(starts, ends)
+	todo, expected := map[int32]client.Span{}, map[int32]stamp{}
 	for p, end := range ends {
-		from, known := r.positions[p]
-		if from > end {
-			from = starts[p]
+		from := max(r.index.positions[p], starts[p])
+		r.index.positions[p] = from
+		if from >= end {
+			continue
 		}
-		if least := max(starts[p], end-most); !known || from < least {
-			if skipped := least - max(from, starts[p]); skipped > 0 {
-				r.index.leftOut += int(skipped+1) / 2 // half of them are commit markers
-			}
-			from = least
+		if last, ok := r.index.last[p]; ok && last.offset >= starts[p] { // it shows that this is still the same log
+			from, expected[p] = last.offset, last
 		}
-		if from < end {
-			todo[p] = client.Span{From: from, To: end}
-		}
+		todo[p] = client.Span{From: from, To: end}
 	}
 	r.mu.Unlock()
 	if len(todo) == 0 {
 		return 0, nil
 	}
 	err = client.ReadSpans(ctx, r.cfg.Kafka, r.cfg.Topic, todo, func(records []*kgo.Record) error {
-		r.take(records)
-		return nil
+		return r.take(records, expected)
 	}, r.reached)
+	if errors.Is(err, errOtherLog) {
+		r.mu.Lock()
+		r.reset()
+		r.mu.Unlock()
+		return r.catchUp(ctx)
+	}
 	if errors.Is(err, context.DeadlineExceeded) {
 		err = nil
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for p, s := range todo {
-		unread += max(s.To-r.positions[p], 0)
+		unread += max(s.To-r.index.positions[p], 0)
 	}
 	return unread, err
 }
 
 func (r *Reader) reached(partition int32, next int64) {
 	r.mu.Lock()
-	r.positions[partition] = next
+	r.index.positions[partition] = max(r.index.positions[partition], next)
 	r.mu.Unlock()
 }
 
-func (r *Reader) take(records []*kgo.Record) {
-	var letters []*Letter
-	var notes []note
+var errOtherLog = errors.New("the topic has lost records that were read")
+
+// take adds records to the index. A partition with an expected stamp must begin with that record, which is known.
+func (r *Reader) take(records []*kgo.Record, expected map[int32]stamp) error {
 	for _, rec := range records {
-		l, n := decode(rec, listedValue)
-		if n != nil {
-			notes = append(notes, *n)
-		}
-		if l == nil {
+		current := stamp{rec.Offset, rec.Timestamp.UnixMilli()}
+		if known, ok := expected[rec.Partition]; ok {
+			if current != known {
+				return errOtherLog
+			}
+			delete(expected, rec.Partition)
 			continue
 		}
-		l.Replay, l.Correctable = judge(l, r.checksFor(l), rec.Key, rec.Value), isCorrectable(l, r.cfg.Sources)
-		if l.Reason == event.ReasonFuture && len(rec.Value) <= listedValue && len(rec.Key) <= shownKey {
-			l.key, l.value = slices.Clone(rec.Key), slices.Clone(rec.Value)
+
+		l, n := r.judged(rec, listedValue)
+		if l != nil {
+			r.takeLetter(l, rec)
 		}
-		letters = append(letters, l)
+		r.mu.Lock()
+		if n != nil {
+			r.index.apply(n)
+		}
+		r.index.last[rec.Partition] = current
+		r.mu.Unlock()
 	}
+	return nil
+}
+
+func (r *Reader) takeLetter(l *Letter, rec *kgo.Record) {
+	e := entryOf(l, rec.Timestamp)
+	e.lookup = r.lookupFor(l, rec)
+	isEarly := l.Reason == event.ReasonFuture && len(rec.Value) <= listedValue && len(rec.Key) <= shownKey
+
 	r.mu.Lock()
-	r.index.add(letters, notes)
-	r.mu.Unlock()
+	defer r.mu.Unlock()
+	r.index.add(e, l.movedFrom)
+	switch {
+	case isEarly && len(r.early) < maxCached:
+		l.key, l.value = slices.Clone(rec.Key), slices.Clone(rec.Value)
+		r.early[l.id] = l
+	case len(r.listed) < maxCached:
+		r.listed[l.id] = l
+	}
 }

@@ -32,8 +32,8 @@ var advice = map[event.Reason]string{
 	event.ReasonExpired: "The order was deleted after `orders.retention`, so weir cannot tell whether the event was counted. Force a replay only if it was not.",
 	event.ReasonRefused: "The order has reached the maximum number of events. Check its timeline for a producer that " +
 		"sends duplicates.",
-	event.ReasonNoOrder: "Send an event that has both the order_id and the id shown in the detail, then replay. If " +
-		"such events usually arrive later, raise `aliases.waiting_time`.",
+	event.ReasonNoOrder: "Send an event that has both the order_id and the id shown in the detail. weir then " +
+		"replays this one by itself. If such events usually arrive later, raise `aliases.waiting_time`.",
 	event.ReasonPanic: "This is a bug in weir. Please report it with the stack trace from the log, and replay " +
 		"after upgrading to a fixed version.",
 	event.ReasonWebhook: "The receiver didn't accept the alert. Fix the receiver, then replay; the alert is sent " +
@@ -90,6 +90,8 @@ func (r *Reader) checksFor(l *Letter) map[string]Check {
 	return map[string]Check{l.Place.Topic: r.cfg.CheckWith(l.Place.Topic, headers)}
 }
 
+const refusedAgain = "it would be refused again"
+
 // judge decides on one letter, whose record has this key and value.
 func judge(l *Letter, sources map[string]Check, key, value []byte) ReplayVerdict {
 	check, source := sources[l.Place.Topic]
@@ -102,6 +104,8 @@ func judge(l *Letter, sources map[string]Check, key, value []byte) ReplayVerdict
 	case !source, check == nil && l.Reason != event.ReasonPanic:
 		return ReplayVerdict{Why: fmt.Sprintf("%s isn't a source topic; weir wrote this record itself and has since "+
 			"moved past it", l.Place.Topic)}
+	case l.WasBytes > 0 && l.Place.Offset < 0:
+		return ReplayVerdict{Why: fmt.Sprintf("the stored copy is truncated; the sender has all %d bytes", l.WasBytes)}
 	case l.WasBytes > 0:
 		return ReplayVerdict{Why: fmt.Sprintf("the stored copy is truncated; the full record (%d bytes) is at %s "+
 			"until that topic's retention expires", l.WasBytes, l.Place)}
@@ -112,7 +116,7 @@ func judge(l *Letter, sources map[string]Check, key, value []byte) ReplayVerdict
 			Why: "its order has reached the maximum number of events, so it would be rejected again"}
 	}
 	if err := check.run(l.framed(key, value)); err != nil {
-		return ReplayVerdict{Force: true, Why: "it would be refused again: " + spelling.Shorten(err.Error(), maxDetail)}
+		return ReplayVerdict{Force: true, Why: refusedAgain + ": " + spelling.Shorten(err.Error(), maxDetail)}
 	}
 	return ReplayVerdict{Can: true}
 }

@@ -119,7 +119,7 @@ func TestADismissedLetterWaitsOnlyAfterAnUndo(t *testing.T) {
 		t.Helper()
 		other := New(p.cfg)
 		l, err := other.List(t.Context(), &Filter{Replayed: "exclude"}, "", 10)
-		ids, _, scanErr := other.oldest(t.Context(), &Filter{Replayed: "exclude"}, 10, oldestFirst)
+		ids, _, scanErr := other.wanted(t.Context(), &Order{Limit: 10}, oldestFirst)
 		if err != nil || scanErr != nil || l.Total != want || len(ids) != want {
 			t.Fatalf("%s: another server lists %+v (%v) and scans %v (%v), want %d", when, l, err, ids, scanErr, want)
 		}

@@ -72,18 +72,17 @@ func (r *Reader) Replay(ctx context.Context, o *Order) (*Report, error) {
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), replayWithin) // a client that goes away leaves nothing half done
 	defer cancel()
-	if err := r.look(ctx); err != nil {
-		return nil, err
-	}
 	w := &writing{reader: r, order: o, outcomes: map[ID]*ReplayOutcome{}}
 	pick := replayableFirst
 	if o.Force {
 		pick = oldestFirst
 	}
-	ids, left := r.wanted(ctx, o, pick)
+	ids, left, err := r.wanted(ctx, o, pick)
+	if err != nil {
+		return nil, err
+	}
 	report := &Report{Counts: map[string]int{}, Left: left}
 	chosen := w.choose(ids)
-	var err error
 	if w.cl, err = r.producer(); err != nil {
 		return nil, err
 	}
@@ -130,24 +129,20 @@ type writing struct {
 }
 
 // wanted returns the letters that an order names, or the waiting ones that its filter matches, and how many more match.
-func (r *Reader) wanted(ctx context.Context, o *Order, pick priority) (ids []ID, left int) {
+func (r *Reader) wanted(ctx context.Context, o *Order, pick priority) (ids []ID, left int, err error) {
 	if len(o.IDs) > 0 {
-		return o.IDs, 0
+		return o.IDs, 0, nil
 	}
+	if err := r.readAll(ctx); err != nil {
+		return nil, 0, err
+	}
+
 	f := o.Filter
 	f.Replayed = "exclude"
 	r.mu.Lock()
+	defer r.mu.Unlock()
 	ids, left = pick.choose(r.index.matching(&f), o.Limit)
-	isPartial := r.index.leftOut > 0
-	r.mu.Unlock()
-	if isPartial {
-		ids, left, err := r.oldest(ctx, &f, o.Limit, pick)
-		if err == nil {
-			return ids, left
-		}
-		r.cfg.Logger.Warn("cannot read all dead letters; choosing from the newest ones", "error", err)
-	}
-	return ids, left
+	return ids, left, nil
 }
 
 // choose returns each of the ids once.
@@ -172,6 +167,8 @@ func (w *writing) unsettled(ids []ID, found map[ID]*standing) (pending []ID) {
 			pending = append(pending, id)
 		case s.Replayed != nil:
 			w.settle(id, ReplayOutcome{Status: StatusAlready, Force: true, Why: s.obstacle(), Place: &s.Replayed.Place})
+		case s.Counted != nil:
+			w.settle(id, ReplayOutcome{Status: StatusAlready, Force: true, Why: s.obstacle(), Place: &s.Counted.Place})
 		default:
 			w.settle(id, ReplayOutcome{Status: StatusRefused, Force: true, Why: s.obstacle()})
 		}
@@ -194,7 +191,7 @@ func (w *writing) take(ctx context.Context, rec *kgo.Record) error {
 		return w.deliver(ctx, id, l, rec)
 	}
 	record := original(rec, l)
-	if w.reader.cfg.Sources[record.Topic] == nil {
+	if w.reader.cfg.Sources[record.Topic] == nil || l.Place.Offset < 0 {
 		if err := w.reader.partitionByKey(ctx, record); err != nil {
 			return err
 		}
@@ -238,7 +235,7 @@ func (w *writing) deliver(ctx context.Context, id ID, l *Letter, rec *kgo.Record
 // replayed settles a letter whose record stands at a place now, and notes it beside the letter.
 func (w *writing) replayed(ctx context.Context, id ID, rec *kgo.Record, place Position) {
 	w.settle(id, ReplayOutcome{Status: StatusReplayed, Place: &place})
-	w.cl.TryProduce(ctx, noteOf(rec, id, place, w.order.Author), func(_ *kgo.Record, err error) {
+	w.cl.TryProduce(ctx, noteOf(rec.Topic, id, place, w.order.Author), func(_ *kgo.Record, err error) {
 		if err != nil {
 			w.reader.cfg.Logger.Warn("cannot record a replay; the dead letter will still show as not replayed", "letter",
 				id, "error", err)
@@ -277,9 +274,9 @@ func original(rec *kgo.Record, l *Letter) *kgo.Record {
 	return out
 }
 
-// noteOf is the note beside a letter.
-func noteOf(rec *kgo.Record, id ID, place Position, author string) *kgo.Record {
-	return &kgo.Record{Topic: rec.Topic, Partition: rec.Partition, Key: slices.Clone(rec.Key), Headers: []kgo.RecordHeader{
+// noteOf is the note beside a letter. It may outlast the letter, so it has nothing from the letter's record.
+func noteOf(topic string, id ID, place Position, author string) *kgo.Record {
+	return &kgo.Record{Topic: topic, Partition: id.Partition, Headers: []kgo.RecordHeader{
 		newHeader(HeaderLetter, id.String()), newHeader(HeaderAuthor, author), newHeader(event.HeaderTopic, place.Topic),
 		newHeader(event.HeaderPartition, strconv.Itoa(int(place.Partition))),
 		newHeader(event.HeaderOffset, strconv.FormatInt(place.Offset, 10))}}

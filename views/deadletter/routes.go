@@ -14,7 +14,7 @@ import (
 	"weir/views/route"
 )
 
-// Routes serves the dead letters. They are raw records, which can't be masked, so the feature declares no masks.
+// Routes serves the dead letters. They are raw records, which can't be masked, so only admins get their contents.
 type Routes struct {
 	*route.Server
 	Letters DeadLetters // may be nil
@@ -32,8 +32,10 @@ func (s *Routes) routes(r route.Router) {
 		Audit: access.ActionView, Summary: "List rejected records, newest first, with reasons and suggested fixes",
 		Errors: []int{422, 503},
 		Description: "A dead letter must match every filter. To match any of several values, separate them with " +
-			"commas or repeat the parameter. Only the newest 5,000 dead letters are searched; left_out counts the " +
-			"older ones. For the next page, pass next as cursor, with the same filters."}, s.listDeadLetters)
+			"commas or repeat the parameter. Only admins get keys, values and headers, and details that may quote " +
+			"them. For the next page, pass next as cursor, with the same filters."}, s.listDeadLetters)
+	route.Add(r, access.Analyst, route.Op{ID: "count-dead-letters", Path: "GET /v1/dead-letters/count",
+		Tag: "operations", Summary: "Count the dead letters that are waiting", Errors: []int{503}}, s.countDeadLetters)
 	route.Add(r, access.Analyst, route.Op{ID: "get-dead-letter", Path: "GET /v1/dead-letters/{partition}/{offset}",
 		Tag: "operations", Audit: access.ActionView, Summary: "Get a dead letter in full",
 		Errors: []int{404, 422, 503}}, s.getDeadLetter)
@@ -61,7 +63,7 @@ type deadLettersInput struct {
 	From     string   `query:"from" doc:"earliest rejection time: RFC 3339, or relative to the wall clock, as in now-1h" example:"now-24h"`
 	To       string   `query:"to" doc:"only records rejected before this time"`
 	Replayed string   `query:"replayed" doc:"exclude: those that are waiting; only: the replayed ones; default all"`
-	Handled  bool     `query:"handled" doc:"only dead letters that were replayed, corrected or dismissed"`
+	Handled  bool     `query:"handled" doc:"only dead letters that were replayed, corrected, dismissed or counted"`
 	Limit    int      `query:"limit" minimum:"1" maximum:"500" default:"50"`
 	Cursor   string   `query:"cursor" maxLength:"64" doc:"value of next from the previous page"`
 }
@@ -73,7 +75,7 @@ type DeadLetterList struct {
 	Total   int                    `json:"total" doc:"number of matching dead letters across all pages"`
 	Reasons map[string]ReasonCount `json:"reasons" doc:"matches per reason, ignoring the reason filter"`
 	Topics  map[string]int         `json:"topics" doc:"matches per source topic, ignoring the topic filter"`
-	LeftOut int                    `json:"left_out" doc:"approximate number of older dead letters that weren't searched"`
+	LeftOut int                    `json:"left_out" doc:"dead letters beyond 250,000 of one reason and topic, which weren't searched"`
 	Unread  int64                  `json:"unread" doc:"records not yet read from the topic; retry to include them"`
 }
 
@@ -92,8 +94,34 @@ func (s *Routes) listDeadLetters(ctx context.Context, in *deadLettersInput) (*de
 	if err != nil {
 		return nil, s.deadLetterProblem(err)
 	}
+	for i, letter := range l.Letters {
+		l.Letters[i] = s.shownTo(ctx, letter)
+	}
 	return &deadLettersOutput{DeadLetterList{Letters: l.Letters, Next: l.Next, Total: l.Total, Reasons: l.Reasons, Topics: l.Topics,
 		LeftOut: l.LeftOut, Unread: l.Unread}}, nil
+}
+
+// shownTo returns what the request's user may see of a letter.
+func (s *Routes) shownTo(ctx context.Context, l *Letter) *Letter {
+	if s.SignIn != nil && !access.From(ctx).Role.Includes(access.Admin) {
+		return l.withoutRecord()
+	}
+	return l
+}
+
+// DeadLetterCount is the body of GET /v1/dead-letters/count.
+type DeadLetterCount struct {
+	Waiting int `json:"waiting" doc:"dead letters that nobody has handled, including events that were refused over HTTP"`
+}
+
+type countOutput struct{ Body DeadLetterCount }
+
+func (s *Routes) countDeadLetters(ctx context.Context, _ *struct{}) (*countOutput, error) {
+	l, err := s.Letters.List(ctx, &Filter{Replayed: "exclude"}, "", 0)
+	if err != nil {
+		return nil, s.deadLetterProblem(err)
+	}
+	return &countOutput{DeadLetterCount{l.Total + l.LeftOut}}, nil
 }
 
 type deadLetterInput struct {
@@ -108,7 +136,7 @@ func (s *Routes) getDeadLetter(ctx context.Context, in *deadLetterInput) (*deadL
 	if err != nil {
 		return nil, s.deadLetterProblem(err)
 	}
-	return &deadLetterOutput{l}, nil
+	return &deadLetterOutput{s.shownTo(ctx, l)}, nil
 }
 
 // ReplayBody is the body of POST /v1/dead-letters/replay: ids, or a filter.

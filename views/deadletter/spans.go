@@ -1,7 +1,9 @@
 package deadletter
 
 import (
+	"cmp"
 	"context"
+	"slices"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -33,23 +35,46 @@ func (r *Reader) pick(ctx context.Context, wanted []ID, fn func(*kgo.Record) err
 	if err != nil {
 		return client.Diagnose(r.cfg.Kafka, err)
 	}
-	todo, want := map[int32]client.Span{}, map[ID]bool{}
+	wanted = slices.DeleteFunc(slices.Clone(wanted), func(id ID) bool {
+		return id.Offset < starts[id.Partition] || id.Offset >= ends[id.Partition]
+	})
+	isWanted := map[ID]bool{}
 	for _, id := range wanted {
-		if id.Offset < starts[id.Partition] || id.Offset >= ends[id.Partition] {
+		isWanted[id] = true
+	}
+
+	for _, spans := range rounds(wanted) {
+		err := client.EachRecord(ctx, r.cfg.Kafka, r.cfg.Topic, spans, func(rec *kgo.Record) error {
+			if isWanted[ID{rec.Partition, rec.Offset}] {
+				return fn(rec)
+			}
+			return nil
+		})
+		if err != nil {
+			return client.Diagnose(r.cfg.Kafka, err)
+		}
+	}
+	return nil
+}
+
+// maxGap is the number of unwanted records from which it is faster to start a new read than to read through them.
+const maxGap = 2000
+
+// rounds returns the reads that cover the ids, in the order of their offsets. It sorts its argument.
+func rounds(ids []ID) (all []map[int32]client.Span) {
+	slices.SortFunc(ids, func(a, b ID) int { return cmp.Compare(a.Offset, b.Offset) })
+	used := map[int32]int{} // rounds, by partition
+	for _, id := range ids {
+		p, n := id.Partition, used[id.Partition]
+		if n > 0 && id.Offset-all[n-1][p].To < maxGap {
+			all[n-1][p] = client.Span{From: all[n-1][p].From, To: id.Offset + 1}
 			continue
 		}
-		s, ok := todo[id.Partition]
-		if !ok {
-			s = client.Span{From: id.Offset, To: id.Offset + 1}
+		if n == len(all) {
+			all = append(all, map[int32]client.Span{})
 		}
-		todo[id.Partition] = client.Span{From: min(s.From, id.Offset), To: max(s.To, id.Offset+1)}
-		want[id] = true
+		all[n][p] = client.Span{From: id.Offset, To: id.Offset + 1}
+		used[p]++
 	}
-	err = client.EachRecord(ctx, r.cfg.Kafka, r.cfg.Topic, todo, func(rec *kgo.Record) error {
-		if want[ID{rec.Partition, rec.Offset}] {
-			return fn(rec)
-		}
-		return nil
-	})
-	return client.Diagnose(r.cfg.Kafka, err)
+	return all
 }

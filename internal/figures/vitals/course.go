@@ -7,7 +7,9 @@ import (
 
 	"weir/internal/support/zones"
 	"weir/topology/monitor"
+	"weir/topology/spelling"
 	"weir/topology/window"
+	"weir/views/deadletter"
 	"weir/views/incidents"
 )
 
@@ -25,6 +27,7 @@ type measurement struct {
 	mayBeHigher bool   // the value is only a lower bound
 	text        string // the value as a sentence in the past tense, without its time and its period
 	detail      string // further sentences
+	letters     deadletter.Backlog
 }
 
 // course follows one version of a monitor through its measurements.
@@ -53,6 +56,12 @@ func (c *course) isBeyond(limit float64) bool {
 	return c.latest.value > limit
 }
 
+// keepsOpen reports whether the latest measurement is bad enough for an open incident to go on. Only new dead letters
+// open one, but it lasts for as long as they wait.
+func (c *course) keepsOpen() bool {
+	return c.isBeyond(c.recovery) || float64(c.latest.letters.Waiting) > c.recovery
+}
+
 // note takes the next measurement.
 func (c *course) note(m measurement, now time.Time) {
 	if now.Sub(c.measuredAt) > maxGap {
@@ -66,7 +75,7 @@ func (c *course) note(m measurement, now time.Time) {
 		return cmp.Or(began, now)
 	}
 	c.badSince = since(c.badSince, c.isBeyond(c.limit))
-	c.goodSince = since(c.goodSince, !c.isBeyond(c.recovery) && !m.mayBeHigher)
+	c.goodSince = since(c.goodSince, !c.keepsOpen() && !m.mayBeHigher)
 }
 
 // hasLasted reports whether a state has held for long enough. Dead letters are counted over the monitor's period, so
@@ -86,10 +95,13 @@ func (c *course) reading(isOpen bool, now time.Time, zone *time.Location) incide
 	switch {
 	case !isOpen:
 		r.Firing = c.hasLasted(c.badSince, c.monitor.Period())
-	case c.isBeyond(c.recovery):
+	case c.keepsOpen():
 		r.Firing = true
 	default:
 		r.Known = c.hasLasted(c.goodSince, calm)
+	}
+	if c.monitor.Metric == DeadLetters && r.Firing { // the incident keeps this number after the letters are handled
+		r.Value = float64(c.latest.letters.Refused)
 	}
 	return r
 }
@@ -107,10 +119,27 @@ func (c *course) summary(zone *time.Location) string {
 	case Instances:
 		text += fmt.Sprintf(" There should be %.0f.", c.limit)
 	case DeadLetters:
-		text = fmt.Sprintf("%s in the %s before %s.", c.latest.text, c.monitor.For, at)
+		text = c.lettersSummary(at)
 		if c.limit > 0 {
 			text += fmt.Sprintf(" The limit is %.0f.", c.limit)
 		}
 	}
 	return text
+}
+
+// lettersSummary says how many dead letters there were at a time, and how many of them were waiting.
+func (c *course) lettersSummary(at string) string {
+	b, atLeast := c.latest.letters, ""
+	if b.IsPartial {
+		atLeast = "At least "
+	}
+	switch {
+	case b.Refused == 0:
+		return fmt.Sprintf("No new dead letters in the %s before %s.", c.monitor.For, at)
+	case b.Refused == b.Recent:
+		return fmt.Sprintf("%s%s in the %s before %s.", atLeast, spelling.Count(b.Recent, "new dead letter"),
+			c.monitor.For, at)
+	}
+	return fmt.Sprintf("%s%s, with %d still waiting at %s.", atLeast, spelling.Count(b.Refused, "dead letter"),
+		b.Waiting, at)
 }

@@ -30,7 +30,7 @@ const (
 
 const (
 	maxPeriod = 24 * time.Hour
-	// maxLetters is the highest limit on dead letters. Their index holds only the newest few thousand.
+	// maxLetters is the highest limit on dead letters.
 	maxLetters = 1000
 	// minLag is the lowest limit on the lag. A healthy stream has waits of a few seconds.
 	minLag = 10 * time.Second

@@ -171,13 +171,29 @@ func TestInstancesAreCountedThroughARebalance(t *testing.T) {
 
 func TestRefusedNotificationsOfIncidentsAreNotCounted(t *testing.T) {
 	w := NewWatcher(Config{OwnTopic: "events", Zone: func() *time.Location { return time.UTC },
-		Letters: func(context.Context, *deadletter.Filter, string, int) (*deadletter.Listing, error) {
-			topics := map[string]int{"events": 1, "orders": 2}
-			return &deadletter.Listing{Page: deadletter.Page{Total: 3, Topics: topics}}, nil
+		Letters: func(_ context.Context, _ time.Time, exceptTopic string) (deadletter.Backlog, error) {
+			if exceptTopic == "events" {
+				return deadletter.Backlog{Waiting: 2, Recent: 2, Refused: 2}, nil
+			}
+			return deadletter.Backlog{Waiting: 3, Recent: 3, Refused: 3}, nil
 		}})
 	r, err := w.Try(t.Context(), defined(DeadLetters, "0", "1h"))
 	if err != nil || !r.Firing || !strings.HasPrefix(r.Summary, "2 new dead letters in the 1h before ") {
 		t.Errorf("got %+v, %v", r, err)
+	}
+}
+
+func TestAnIncidentStaysOpenWhileLettersWait(t *testing.T) {
+	c := newCourse(defined(DeadLetters, "0", "1h"), "")
+	c.note(measurement{letters: deadletter.Backlog{Waiting: 3, Refused: 7}}, noon) // all are older than an hour
+	r := c.reading(true, noon, time.UTC)
+	if !r.Firing || r.Value != 7 || !strings.HasPrefix(r.Summary, "7 dead letters, with 3 still waiting") {
+		t.Errorf("with 3 waiting: %+v", r)
+	}
+
+	c.note(measurement{}, noon)
+	if r := c.reading(true, noon, time.UTC); r.Firing || !r.Known {
+		t.Errorf("with none waiting: %+v", r)
 	}
 }
 

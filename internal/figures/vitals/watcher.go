@@ -11,7 +11,6 @@ import (
 	"weir/internal/operate/faults"
 	"weir/topology/monitor"
 	"weir/topology/retry"
-	"weir/topology/spelling"
 	"weir/views/deadletter"
 	"weir/views/incidents"
 	"weir/views/query"
@@ -35,7 +34,7 @@ type Config struct {
 	Status   func(context.Context) (status.Status, error)
 	Reports  func(now time.Time) []faults.Report // of the other processes
 	Import   func() Import
-	Letters  func(context.Context, *deadletter.Filter, string, int) (*deadletter.Listing, error)
+	Letters  func(ctx context.Context, since time.Time, exceptTopic string) (deadletter.Backlog, error)
 	// OwnTopic is the topic of incident events. Its dead letters don't count, or a receiver that refuses the
 	// notifications of an incident would keep opening the next one.
 	OwnTopic string
@@ -155,19 +154,11 @@ func (w *Watcher) measure(ctx context.Context, m *monitor.Monitor) (measurement,
 	return w.lag.measure(&st, latest, now), nil
 }
 
-// countLetters counts the dead letters of the past period that nobody has dealt with.
+// countLetters counts the dead letters of the past period that nobody has dealt with, and the older ones too.
 func (w *Watcher) countLetters(ctx context.Context, period time.Duration) (measurement, error) {
-	list, err := w.cfg.Letters(ctx, &deadletter.Filter{From: time.Now().Add(-period), Replayed: "exclude"}, "", 1)
+	b, err := w.cfg.Letters(ctx, time.Now().Add(-period), w.cfg.OwnTopic)
 	if err != nil {
 		return measurement{}, errNoLetters
 	}
-	n := list.Total - list.Topics[w.cfg.OwnTopic]
-	m := measurement{value: float64(n), mayBeHigher: list.Unread > 0, text: "No new dead letters"}
-	if n > 0 {
-		m.text = spelling.Count(n, "new dead letter")
-		if list.Unread > 0 || list.LeftOut > 0 && n > maxLetters {
-			m.text = "At least " + m.text
-		}
-	}
-	return m, nil
+	return measurement{value: float64(b.Recent), mayBeHigher: b.IsPartial, letters: b}, nil
 }

@@ -24,8 +24,13 @@ import (
 
 // NewFeature returns the feature that lists, replays, corrects and dismisses dead letters.
 func NewFeature(c *core.Server) route.Feature {
-	letters := open(c.Config, c.Inputs, c.Admin, c.Logger, c.Settings)
-	return (&deadletter.Routes{Server: c.Routes, Letters: letters, Repairs: letters}).Feature()
+	tracer := newTracer(c.Config, c.Inputs, c.Tables)
+	letters := open(c.Config, c.Inputs, c.Admin, c.Logger, c.Settings, tracer)
+	feature := (&deadletter.Routes{Server: c.Routes, Letters: letters, Repairs: letters}).Feature()
+	feature.Tasks = []route.Task{{Name: "dead letters", Run: func(ctx context.Context) error {
+		return letters.Tend(ctx, c.Config.Topics.Retention)
+	}}}
+	return feature
 }
 
 // Open reads and replays the dead letters of an installation. What can be replayed is what its parsers would take now.
@@ -34,7 +39,7 @@ func Open(cfg *configs.Config, adm *kadm.Client, log *slog.Logger) (*deadletter.
 	if err != nil {
 		return nil, err
 	}
-	return open(cfg, inputs, adm, log, nil), nil
+	return open(cfg, inputs, adm, log, nil, nil), nil
 }
 
 // Timeout limits a command's work on the dead letters.
@@ -55,9 +60,9 @@ func List(ctx context.Context, letters deadletter.DeadLetters, f *deadletter.Fil
 	}
 }
 
-// open is Open that can also resend to the receivers in the stored settings, which may be nil.
+// open is Open that can also resend to the receivers in the stored settings, and look events up. Both may be nil.
 func open(cfg *configs.Config, inputs []configs.Input, adm *kadm.Client, log *slog.Logger,
-	stored *settings.Service) *deadletter.Reader {
+	stored *settings.Service, tracer deadletter.Tracer) *deadletter.Reader {
 	sources, byTopic := map[string]deadletter.Check{}, map[string]*configs.Input{}
 	for _, in := range inputs {
 		byTopic[in.Topic] = &in
@@ -70,7 +75,8 @@ func open(cfg *configs.Config, inputs []configs.Input, adm *kadm.Client, log *sl
 		}
 	}
 	c := deadletter.Config{Kafka: cfg.Kafka, Admin: adm, Topic: cfg.Names().In(topology.DeadLetters), Sources: sources,
-		Logger: log, Redact: func(topic string, value []byte) []byte { return byTopic[topic].Parser.Redact(value) }}
+		Logger: log, Tracer: tracer,
+		Redact: func(topic string, value []byte) []byte { return byTopic[topic].Parser.Redact(value) }}
 	c.CheckWith = func(topic string, headers map[string][]byte) deadletter.Check {
 		if byTopic[topic] == nil {
 			return sources[topic]
