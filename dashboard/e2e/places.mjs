@@ -95,9 +95,7 @@ export function places(at) {
     await mock(page, '**/v1/advice', route => route.fulfill({ json: { partial: false, advice: [
       { id: 'raise_limit:a', kind: 'rule', rule: 'velocity_card', title: 'Raise its limit: Velocity', text: 'Why.' },
     ] } }))
-    await mock(page, '**/v1/status', async route =>
-      route.fulfill({ json: { ...await shop.get('/v1/status'), dead_letters: 40 } }))
-    await page.route('**/v1/dead-letters?*', route => route.fulfill({ json: { total: 33 } })) // 7 were replayed
+    await mock(page, '**/v1/dead-letters/count', route => route.fulfill({ json: { waiting: 33 } }))
     await page.goto(shop.url + '/lists')
     await shows(page, 'the badge', text('.rail .n.urgent'), `${others + 3} to do, with 1 open incident`)
     await page.click('.rail a[title=Inbox]')

@@ -2,7 +2,7 @@
 import { computed, signal } from '@preact/signals'
 import { useLayoutEffect } from 'preact/hooks'
 import type * as api from 'weir/api'
-import { useAsk, useLive } from '../api.js'
+import { useLive } from '../api.js'
 import { type Followed, NOT_LOADED, type Options } from '../follow.js'
 import { h } from '../html.js'
 import { Icon } from '../icons.js'
@@ -88,7 +88,7 @@ function useShared<T>(into: { value: Loaded<T> }, path: string | null, options?:
 
 /** Keeps the signals above current. It draws nothing. */
 export function InboxLoader({ status }: { status: api.Status | null }) {
-  const [page, tab] = route.value.path
+  const [page] = route.value.path
   useShared(incidentList, catalogue.value && '/v1/incidents?status=open')
   useShared(stuck, hasCases.value ? '/v1/findings' : null, { interval: 2000 })
   const isAdvised = mayAdvise.value && (page === 'inbox' || !isLarge.value)
@@ -104,16 +104,8 @@ export function InboxLoader({ status }: { status: api.Status | null }) {
     if (list && !list.partial && !hidden.value.every(holds)) setHidden(hidden.value.filter(holds))
   }, [list])
 
-  // Listing dead letters is audited, so they are only followed where they are repaired. Elsewhere, they are counted
-  // when their total changes, and on each new page while some are waiting, because a colleague may have handled them.
-  const total = (hasRole('analyst') && status?.dead_letters) || 0
-  const path = total ? '/v1/dead-letters?replayed=exclude&limit=1' : null
-  const isRepairing = page === 'pipeline' && tab === 'dead-letters'
-  const counted = useAsk(isRepairing ? null : path, { version: `${total} ${deadLetters.value ? page : ''}` })
-  const data = useLive(isRepairing ? path : null).data ?? counted.data
-  useLayoutEffect(() => {
-    if (data || !path) deadLetters.value = data?.total ?? 0 // otherwise it is still being counted
-  }, [data, path])
+  const letters = useLive(hasRole('analyst') ? '/v1/dead-letters/count' : null).data as api.DeadLetterCount | null
+  useLayoutEffect(() => void (deadLetters.value = letters?.waiting ?? 0), [letters])
   return null
 }
 

@@ -38,7 +38,7 @@ export const VITALS: Record<string, Vital> = {
     for: '1h',
     periods: ['5m', '15m', '1h', '4h', '24h'],
     during: 'over the past',
-    note: 'Dead letters are events that weir refused. Those that somebody has dealt with don’t count.',
+    note: 'Dead letters are events that weir refused. The incident stays open until they are dealt with.',
   },
   weir_instances: {
     name: 'Running instances',

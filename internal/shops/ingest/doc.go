@@ -13,6 +13,7 @@
 //	expand.go   splits webhooks and multi-event records into single events
 //	erased.go   keeps erased customers out of imports, polls and webhooks
 //	stored.go   what is left of a record in a source topic
+//	letters.go  keeps refused events and requests as dead letters
 //	write.go    writes to Kafka and waits for the acknowledgements
 //	queue.go    writes a checkout's events without waiting
 //	producer.go writes the events of `weir replay`, `weir generate` and the demo shop

@@ -18,6 +18,7 @@ import (
 	"weir/configs"
 	"weir/internal/support/bodies"
 	"weir/internal/support/outbox"
+	"weir/topology"
 	"weir/topology/client"
 	"weir/topology/event"
 	"weir/topology/event/jsonfile"
@@ -39,6 +40,7 @@ type Ingest struct {
 	kafka      client.Config
 	client     *kgo.Client
 	sources    Sources
+	letters    string   // the topic of dead letters
 	fields     []string // record paths that any source reads
 	memory     *semaphore.Weighted
 	ackTimeout time.Duration // how long to wait for Kafka's acknowledgement
@@ -58,7 +60,8 @@ func New(cfg *configs.Config, inputs []configs.Input, cl *kgo.Client, registry *
 	logger *slog.Logger,
 ) (*Ingest, error) {
 	g := &Ingest{kafka: cfg.Kafka, client: cl, sources: NewSources(cfg, inputs),
-		memory: semaphore.NewWeighted(maxMemory), ackTimeout: defaultAckTimeout}
+		letters: cfg.Names().In(topology.DeadLetters), memory: semaphore.NewWeighted(maxMemory),
+		ackTimeout: defaultAckTimeout}
 	g.fields = g.sources.Fields()
 	g.erasures = cfg.ErasuresTopic().Name
 	g.outbox = outbox.New(filepath.Join(cfg.DataDir, "outbox"), cl, logger)
@@ -74,7 +77,7 @@ func (g *Ingest) Take(r *http.Request, topic string) (*bodies.EventsReceipt, err
 	receipt, err := g.takeEvents(r, topic)
 	if err != nil {
 		g.posted.WithLabelValues("rejected").Inc()
-		return nil, err
+		return nil, g.keepRefusal(r, &g.sources, err)
 	}
 	g.posted.WithLabelValues("accepted").Add(float64(receipt.Accepted))
 	g.posted.WithLabelValues("ignored").Add(float64(receipt.Ignored))
@@ -124,6 +127,11 @@ func (g *Ingest) take(r *http.Request, memory *semaphore.Weighted, sources *Sour
 		return nil, err
 	}
 	s := sources.route(records, event.UnixMilli(time.Now().UnixMilli()))
+	if !isImport(r) && sources.Invalid == "" {
+		for _, refused := range s.receipt().Refused {
+			s.records = append(s.records, g.letterOf(sources, records[refused.Index].Data, s.causes[refused.Index]))
+		}
+	}
 	if len(s.records) == 0 {
 		free()
 		return s.receipt(), nil
@@ -136,9 +144,22 @@ func (g *Ingest) take(r *http.Request, memory *semaphore.Weighted, sources *Sour
 	if err != nil {
 		return nil, err
 	}
+
+	var letters []*kgo.Record
 	for _, at := range tooLarge {
-		s.refuse(s.indexes[at], s.records[at].Value, &event.Malformed{Reason: event.ReasonTooLarge,
-			Detail: fmt.Sprintf("a record of %d bytes exceeds Kafka's size limit", len(s.records[at].Value))})
+		if at >= len(s.indexes) { // it is a dead letter already
+			continue
+		}
+		value := s.records[at].Value
+		cause := &event.Malformed{Reason: event.ReasonTooLarge,
+			Detail: fmt.Sprintf("a record of %d bytes exceeds Kafka's size limit", len(value))}
+		s.refuse(s.indexes[at], value, cause)
+		if !isImport(r) {
+			letters = append(letters, g.letterOf(sources, value, cause))
+		}
+	}
+	if _, err := g.write(r.Context(), letters, func() {}); err != nil {
+		return nil, err
 	}
 	return s.receipt(), nil
 }
@@ -146,9 +167,10 @@ func (g *Ingest) take(r *http.Request, memory *semaphore.Weighted, sources *Sour
 // routed holds the outcome of routing a request's events.
 type routed struct {
 	records []*kgo.Record
-	indexes []int // each record's index in the request
+	indexes []int // each event's index in the request; dead letters follow the events
 	ignored int
 	refused map[int]bodies.RefusedEvent // by index in the request
+	causes  map[int]error               // likewise
 	all     int
 
 	repeatable []repeatable
@@ -157,7 +179,7 @@ type routed struct {
 // route chooses the topic for each event. Apart from card numbers, each record is the same as if the shop had
 // written it to Kafka directly.
 func (s *Sources) route(records []jsonfile.Record, now event.UnixMilli) *routed {
-	out := &routed{all: len(records), refused: map[int]bodies.RefusedEvent{}}
+	out := &routed{all: len(records), refused: map[int]bodies.RefusedEvent{}, causes: map[int]error{}}
 	var e event.Event
 	for i, record := range records {
 		var topic string
@@ -194,7 +216,7 @@ func (s *routed) refuse(index int, record []byte, cause error) {
 	refused := bodies.RefusedEvent{Index: index}
 	refused.Reason, refused.Detail, refused.WhatToDo = Explain(cause)
 	_, refused.ID = event.IDs(record)
-	s.refused[index] = refused
+	s.refused[index], s.causes[index] = refused, cause
 }
 
 func (s *routed) receipt() *bodies.EventsReceipt {

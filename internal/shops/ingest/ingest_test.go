@@ -30,6 +30,7 @@ import (
 	"weir/topology/broker"
 	"weir/topology/client"
 	"weir/topology/event"
+	"weir/views/deadletter"
 )
 
 const partitions = 4
@@ -64,7 +65,8 @@ func open(t *testing.T, settings ...string) *shop {
 	}
 	g.ackTimeout = time.Minute
 	s := &shop{t, b, cl, g}
-	made, err := kadm.NewClient(cl).CreateTopics(t.Context(), partitions, 1, nil, s.ingest.sources.topics()...)
+	made, err := kadm.NewClient(cl).CreateTopics(t.Context(), partitions, 1, nil,
+		append(g.sources.topics(), g.letters)...)
 	if err = errors.Join(err, made.Error()); err != nil {
 		t.Fatal(err)
 	}
@@ -301,6 +303,29 @@ func TestInvalidEventsAreRejectedIndividually(t *testing.T) {
 	}
 	if got := s.written(3); len(got) != 3 {
 		t.Errorf("written: %q", got)
+	}
+}
+
+func TestRefusedEventsAndRequestsBecomeDeadLetters(t *testing.T) {
+	s := open(t, "WEIR_PROVIDERS_SHOPIFY_SECRET_FILE="+secretIn(t, oldSecret))
+	typo := `{"id":"typo","type":"order.created","time":1769850900,"order_id":"o-9","currency":"EUR","total":"1.999",` +
+		`"email":"ann@example.com"}`
+	if r, err := s.send("", []byte(order+"\n"+typo), "application/x-ndjson"); err != nil || r.Accepted != 1 {
+		t.Fatalf("%+v %v", r, err)
+	}
+	_, _ = s.send("", []byte(order), "text/plain")
+	_, _ = s.webhook("shopify", oldSecret, "no JSON")
+	_, _ = s.webhook("shopify", newSecret, "from a stranger")
+
+	reader := deadletter.New(deadletter.Config{Kafka: s.ingest.kafka, Admin: kadm.NewClient(s.kafka),
+		Topic: s.ingest.letters})
+	list, err := reader.List(t.Context(), &deadletter.Filter{Reasons: []string{"bad_money"}}, "", 10)
+	if err != nil || list.Total != 1 || list.Reasons["json"].Count != 2 {
+		t.Fatalf("got %+v, %v; want one event and two requests", list, err)
+	}
+	l := list.Letters[0]
+	if l.Key.Text != "o-9" || l.EventID != "typo" || l.Place.Topic != "orders" || strings.Contains(l.Value.Text, "ann@") {
+		t.Errorf("%+v", l)
 	}
 }
 

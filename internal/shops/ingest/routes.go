@@ -71,7 +71,8 @@ func (s *Routes) registerEvents(r route.Router) {
 		Summary: "Send orders, payments and shipments without Kafka", Errors: []int{401, 409, 503},
 		Refusal: eventsRefused{},
 		Description: "Writes each event to its source topic and responds once all replicas have it. Invalid events " +
-			"are rejected individually and the rest are written; 422 means that all were rejected. Events are " +
+			"are rejected individually and become dead letters, and the rest are written; 422 means that all were " +
+			"rejected. Events are " +
 			"deduplicated by id, so it is safe to retry after a lost response or a 503. A request can have up to 8 " +
 			"MiB and 10,000 events, and can use Content-Encoding gzip or zstd. CloudEvents 1.0 are accepted in " +
 			"structured, batched and binary mode. Requests need a bearer token with the role checkout or admin, " +

@@ -20,7 +20,7 @@ type Sources struct {
 	Inputs  []configs.Input
 	Streams map[string]string // canonical stream → topic
 	// Invalid, if set, is a source topic that invalid events are also written to, so that they become dead letters.
-	// This is for senders that can't correct their events. If it is empty, invalid events are only rejected.
+	// This is for senders that can't correct their events. If it is empty, invalid events reach no source topic.
 	Invalid string
 	// Webhooks maps the topics that contain raw webhooks to their providers.
 	Webhooks  map[string]string

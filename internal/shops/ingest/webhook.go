@@ -119,6 +119,7 @@ func (g *Ingest) takeWebhook(r *http.Request, name string) (*bodies.EventsReceip
 		}
 	}
 	var delivery provider.Delivery
+	isVerified := false
 	sources := w.sources
 	sources.isSentOnce = name == "woocommerce"
 	receipt, err := g.take(r, w.memory, &sources, func(r *http.Request) (records []jsonfile.Record, err error) {
@@ -129,6 +130,7 @@ func (g *Ingest) takeWebhook(r *http.Request, name string) (*bodies.EventsReceip
 		if err := from.Verify(r.Header.Get, body, secrets, time.Now()); err != nil {
 			return nil, refuse(http.StatusUnauthorized, "%v; see %s", err, setting)
 		}
+		isVerified = true
 		delivery = from.Delivery(r.Header.Get, body)
 		settings := w.sources.providerSettings()
 		settings.Topic, settings.Site, settings.Now = delivery.Type, delivery.Site, time.Now()
@@ -137,6 +139,9 @@ func (g *Ingest) takeWebhook(r *http.Request, name string) (*bodies.EventsReceip
 		}
 		return records, nil
 	})
+	if err != nil && isVerified { // strangers must not be able to fill the disk
+		return nil, g.keepRefusal(r, &w.sources, err)
+	}
 	if err != nil {
 		return nil, err
 	}

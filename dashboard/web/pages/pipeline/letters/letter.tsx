@@ -89,7 +89,7 @@ function Original({ letter: l, onClose }: Props) {
       <p class="sm muted">
         Key: {textOf(l.key) || 'none'}. {!fateOf(l) && sentenceOf(l.replay.why)}
       </p>
-      {!l.replayed && (
+      {!l.replayed && !l.counted && (
         <div class="row wrap">
           <Action run={() => (l.dismissed ? restore(ids) : dismiss({ ids }))} onClose={onClose}>
             {l.dismissed ? 'Undo dismissal' : 'Dismiss record'}

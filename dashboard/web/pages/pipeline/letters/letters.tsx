@@ -51,7 +51,7 @@ export function DeadLetters() {
           ))}
           {groups.length === 0 && <Empty isHandled={isHandled} isReading={!!list?.unread} />}
         </div>
-        {!!list?.left_out && <p class="sm muted">Older dead letters aren’t listed or counted here.</p>}
+        {!!list?.left_out && <p class="sm muted">{number(list.left_out)} more are stored, but not listed yet.</p>}
       </Asked>
       {id && <LetterDialog key={id} id={id} onClose={() => set({ letter: '' })} />}
     </>
@@ -64,7 +64,7 @@ function Empty({ isHandled, isReading }: { isHandled: boolean; isReading: boolea
     <section class="panel c12">
       <State icon={isReading ? 'refresh' : 'check'} title={title} height={240}>
         {isHandled
-          ? 'Corrected, replayed and dismissed records appear here, with their originals.'
+          ? 'Corrected, replayed, dismissed and resent records appear here, with their originals.'
           : 'Records that weir can’t process appear here with the reason. They don’t block other records.'}
       </State>
     </section>

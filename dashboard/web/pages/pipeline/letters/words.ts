@@ -33,14 +33,15 @@ export const detailOf = (l: api.Letter) => (l.reason === 'expired' ? prose(l.det
 /** Drops the code at the start of a parser's message. */
 export const withoutCode = (why = '') => why.replace(/^(\w+): /, (all, code) => (REASONS.has(code) ? '' : all))
 
-export const placeOf = (p: api.Position) => `${p.topic}/${p.partition}@${p.offset}`
+export const placeOf = (p: api.Position) => (p.offset < 0 ? p.topic : `${p.topic}/${p.partition}@${p.offset}`)
 
 export const timeOf = (at: string) => f.moment(Date.parse(at))
 
 export const textOf = (b: api.Bytes) => b.text ?? (b.base64 ? 'base64: ' + b.base64 : '')
 
 /** Says who dealt with a letter, and how. It returns '' for one that is waiting. */
-export function fateOf({ replayed, dismissed }: api.Letter) {
+export function fateOf({ replayed, dismissed, counted }: api.Letter) {
+  if (counted && !replayed) return `Its event has since been counted, from ${placeOf(counted.place)}`
   const note = replayed ?? dismissed
   const verb = !replayed ? 'Dismissed' : replayed.corrected ? 'Corrected' : 'Replayed'
   return note ? `${verb} by ${note.author}, ${timeOf(note.at)}` : ''
