@@ -11,7 +11,7 @@ locals {
     "weir-findings" = { partitions = 8, replicas = 3, config = { "cleanup.policy" = "delete", "min.insync.replicas" = "2", "retention.ms" = "604800000" } }
     "weir-alert-commands" = { partitions = 8, replicas = 3, config = { "cleanup.policy" = "delete", "min.insync.replicas" = "2", "retention.ms" = "604800000" } }
     "alerts" = { partitions = 8, replicas = 3, config = { "cleanup.policy" = "delete", "min.insync.replicas" = "2", "retention.ms" = "604800000" } }
-    "weir-dead-letters" = { partitions = 8, replicas = 3, config = { "cleanup.policy" = "delete", "min.insync.replicas" = "2", "retention.ms" = "604800000" } }
+    "weir-dead-letters" = { partitions = 8, replicas = 3, config = { "cleanup.policy" = "delete", "min.insync.replicas" = "2", "retention.bytes" = "-1", "retention.ms" = "-1" } }
     "weir-rules" = { partitions = 8, replicas = 3, config = { "cleanup.policy" = "compact", "min.insync.replicas" = "2" } }
     "weir-metric-book" = { partitions = 8, replicas = 3, config = { "cleanup.policy" = "compact", "min.insync.replicas" = "2" } }
     "weir-orders-table" = { partitions = 8, replicas = 3, config = { "cleanup.policy" = "compact", "min.insync.replicas" = "2" } }

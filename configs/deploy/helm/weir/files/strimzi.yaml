@@ -179,7 +179,8 @@ spec:
   config:
     cleanup.policy: "delete"
     min.insync.replicas: "2"
-    retention.ms: "604800000"
+    retention.bytes: "-1"
+    retention.ms: "-1"
 ---
 apiVersion: kafka.strimzi.io/v1
 kind: KafkaTopic
@@ -534,7 +535,7 @@ spec:
       - resource: {type: topic, name: "weir-connections", patternType: literal}
         operations: [Create, Describe, DescribeConfigs]
       - resource: {type: topic, name: "weir-dead-letters", patternType: literal}
-        operations: [Create, Describe, DescribeConfigs]
+        operations: [Create, Describe, DescribeConfigs, AlterConfigs]
       - resource: {type: topic, name: "weir-deltas", patternType: literal}
         operations: [Create, Describe, DescribeConfigs]
       - resource: {type: topic, name: "weir-digests", patternType: literal}
@@ -712,7 +713,7 @@ spec:
       - resource: {type: topic, name: "weir-connections", patternType: literal}
         operations: [Read, Write, Create, DescribeConfigs]
       - resource: {type: topic, name: "weir-dead-letters", patternType: literal}
-        operations: [Read, Write, DescribeConfigs]
+        operations: [Read, Write, Delete, DescribeConfigs, AlterConfigs]
       - resource: {type: topic, name: "weir-deltas", patternType: literal}
         operations: [Describe, DescribeConfigs]
       - resource: {type: topic, name: "weir-digests", patternType: literal}
