@@ -421,8 +421,8 @@ func TestReplayedLettersStayReplayed(t *testing.T) {
 		if customer == "c-2" {
 			edit = whileCopying(edit, func() { replay() })
 		}
-		// Two records match: the dead letter and its replay note.
-		if found, err := e.rewrite(t.Context(), topic, edit); err != nil || found != 2 {
+		// Only the dead letter matches. Its replay note names nobody, and is dropped with it.
+		if found, err := e.rewrite(t.Context(), topic, edit); err != nil || found != 1 {
 			t.Fatalf("%d records of %s, %v", found, customer, err)
 		}
 	}
