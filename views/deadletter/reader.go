@@ -39,8 +39,8 @@ type Config struct {
 	Tracer Tracer // nil without tables
 }
 
-// Reader keeps an index of the letters in memory, for as long as somebody asks: it looks for new ones when it is asked, at most once a
-// second, however many ask. It holds no connection meanwhile.
+// Reader keeps an index of the letters in memory, for as long as somebody asks: it looks for new ones when it is asked,
+// at most once a second, however many ask. It holds no connection meanwhile.
 type Reader struct {
 	cfg       Config
 	turn      chan struct{} // of who may look: one at a time
@@ -170,7 +170,7 @@ func wrongCursor(err error) error {
 }
 
 // ErrNotThere is that there is no such letter, or none any more.
-var ErrNotThere = errors.New("dead letter not found; it may have been deleted or have a new id; list the dead letters again")
+var ErrNotThere = errors.New("dead letter not found; it may have been deleted or have a new id; list them again")
 
 // Get reads one letter whole.
 func (r *Reader) Get(ctx context.Context, id ID) (*Letter, error) {

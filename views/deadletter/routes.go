@@ -75,7 +75,7 @@ type DeadLetterList struct {
 	Total   int                    `json:"total" doc:"number of matching dead letters across all pages"`
 	Reasons map[string]ReasonCount `json:"reasons" doc:"matches per reason, ignoring the reason filter"`
 	Topics  map[string]int         `json:"topics" doc:"matches per source topic, ignoring the topic filter"`
-	LeftOut int                    `json:"left_out" doc:"dead letters beyond 250,000 of one reason and topic, which weren't searched"`
+	LeftOut int                    `json:"left_out" doc:"unsearched letters, beyond 250,000 of a reason and topic"`
 	Unread  int64                  `json:"unread" doc:"records not yet read from the topic; retry to include them"`
 }
 
