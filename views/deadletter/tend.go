@@ -14,6 +14,7 @@ const (
 	traceEvery = 2 * time.Second
 	readEvery  = 30 * time.Second // unless somebody lists the letters
 	sweepEvery = 10 * time.Minute
+	firstSweep = 30 * time.Second // after a start, which has more urgent work
 	// retryAfter is the pause after a failed write, which usually lacks a permission.
 	retryAfter = 5 * time.Minute
 )
@@ -21,7 +22,10 @@ const (
 // Tend looks after the letters until ctx ends. It notes those whose events have been counted, replays those whose order
 // has arrived, and deletes each letter once it has been handled for the given time.
 func (r *Reader) Tend(ctx context.Context, keepHandled time.Duration) error {
-	var readAt, sweepAt, settleAt time.Time
+	r.retention(ctx, keepHandled) // remove the topic's limits at once, before Kafka deletes more
+
+	var readAt, settleAt time.Time
+	sweepAt := time.Now().Add(firstSweep)
 	for isOn := true; isOn; isOn = retry.Pause(ctx, traceEvery) {
 		now := time.Now()
 		if !now.Before(readAt) {
