@@ -7,7 +7,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/topology/client"
-	"weir/topology/event"
 )
 
 // Tracer looks for the events of dead letters in the tables.
@@ -25,7 +24,7 @@ type Lookup func() (Whereabouts, error)
 // Whereabouts is the result of a Lookup.
 type Whereabouts struct {
 	Counted  *Position // the record from which the event's order has it, if any
-	HasOrder bool      // the event has no order id, but another event has named its order
+	HasOrder bool      // the event only lacked its order, which has since arrived
 }
 
 // lookupFor returns the lookup for a letter's event, or nil.
@@ -79,7 +78,7 @@ func (r *Reader) trace() findings {
 		case err != nil: // the table isn't ready, so a later round asks again
 		case where.Counted != nil:
 			found.counted[e.id] = *where.Counted
-		case where.HasOrder && e.group.reason == event.ReasonNoOrder && e.canReplay && e.replays < maxOwnReplays:
+		case where.HasOrder && e.canReplay && e.replays < maxOwnReplays:
 			found.matched = append(found.matched, e.id)
 		}
 	}

@@ -2,6 +2,7 @@ package deadletter
 
 import (
 	"fmt"
+	"strings"
 
 	"weir/topology/event"
 	"weir/topology/spelling"
@@ -53,6 +54,12 @@ func whatToDo(r event.Reason, detail string) string {
 		return text
 	}
 	return "This version of weir doesn't recognize the reason. See the detail for what went wrong."
+}
+
+// LacksOrder reports whether a letter's event was only refused because its order hadn't arrived.
+func (l *Letter) LacksOrder() bool {
+	return l.Reason == event.ReasonNoOrder ||
+		l.Reason == event.ReasonRefused && strings.Contains(l.Detail, "already waiting for order.created")
 }
 
 // ReplayVerdict says whether a letter may be replayed.
@@ -111,7 +118,7 @@ func judge(l *Letter, sources map[string]Check, key, value []byte) ReplayVerdict
 			"until that topic's retention expires", l.WasBytes, l.Place)}
 	case l.Reason == event.ReasonExpired:
 		return ReplayVerdict{Force: true, Why: "it is older than the retention of orders: if it was counted before, it would be counted twice"}
-	case l.Reason == event.ReasonRefused:
+	case l.Reason == event.ReasonRefused && !l.LacksOrder():
 		return ReplayVerdict{Force: true,
 			Why: "its order has reached the maximum number of events, so it would be rejected again"}
 	}

@@ -68,7 +68,7 @@ func (t *tracer) Trace(l *deadletter.Letter, key, value []byte) deadletter.Looku
 
 	e := events[0]
 	c := &clue{eventID: strings.Clone(cmp.Or(e.ID, l.EventID)), orderID: strings.Clone(cmp.Or(e.OrderID, l.OrderID)),
-		kind: e.Type, at: e.At, refusedAtMs: l.At.UnixMilli(), place: l.Place}
+		kind: e.Type, at: e.At, refusedAtMs: l.At.UnixMilli(), place: l.Place, lacksOrder: l.LacksOrder()}
 	if l.Reason == event.ReasonFuture { // a corrected event has another time
 		c.at = 0
 	}
@@ -82,16 +82,19 @@ func (t *tracer) Trace(l *deadletter.Letter, key, value []byte) deadletter.Looku
 }
 
 func (t *tracer) find(c *clue) (where deadletter.Whereabouts, err error) {
-	orderID := c.orderID
+	orderID, mayReplay := c.orderID, c.lacksOrder && !t.isMuted
 	if orderID == "" {
 		orderID = t.orderNamedBy(c.aliases)
-		where.HasOrder = orderID != "" && !t.isMuted
+		where.HasOrder = mayReplay && orderID != ""
 	}
 	row, partition, err := t.tables.Orders.Get(orderID)
 	if row == nil {
 		return where, err
 	}
 
+	if c.orderID != "" {
+		where.HasOrder = mayReplay && row.Created
+	}
 	if e := c.findIn(row, partition); e != nil {
 		where.Counted = placeOf(e, partition)
 	}
@@ -147,6 +150,7 @@ type clue struct {
 
 	refusedAtMs int64
 	place       deadletter.Position
+	lacksOrder  bool
 }
 
 // findIn returns the entry of a row that is the refused event, or nil.
