@@ -40,6 +40,11 @@ var canaries = map[string]string{
 	"phone":                 "+canary-phone",  // a custom payment attribute; CSV exports escape the plus sign
 	"comment":               "canary-comment", // an analyst's comment on an alert
 
+	// Free text. Codes would be kept.
+	"cancel_reason": "canary-reason said the caller",
+	"coupon":        "canary-coupon for the caller",
+	"decline_code":  "canary-decline said the bank",
+
 	// A second customer appears only as the payer of a declined payment, which never gets an order.
 	"payer.customer_id": "canary-payer",
 	"payer.email_hash":  "canary-mailbox",
@@ -50,27 +55,35 @@ var canaries = map[string]string{
 
 // transientCanaries holds the markers of personal fields that orders don't store. They can appear in streams, but tests
 // can't expect to see them in tables or responses.
-var transientCanaries = map[string]string{"card.expiry": "2093-07"}
+var transientCanaries = map[string]string{
+	"card.expiry":                  "2093-07",
+	"decline.network_code":         "canary-network said the bank",
+	"email":                        "canary-plain@example.com",
+	"email_domain":                 "canary-domain.example",
+	"shipping_address.line1":       "7 canary-street",
+	"shipping_address.line2":       "canary-floor",
+	"shipping_address.city":        "canary-city",
+	"shipping_address.postal_code": "canary-zip",
+	"shipping_address.country":     "canary-land",
+	"unread":                       "canary-unread", // a member that weir doesn't read, such as a note or an engraving
+}
+
+// markerOf returns the part of a field's canary that looks the same in JSON, CSV and URLs.
+func markerOf(field string) string {
+	if marker := regexp.MustCompile(`canary-[a-z0-9]+`).FindString(canaryOf(field)); marker != "" {
+		return marker
+	}
+	return canaryOf(field)
+}
 
 // canaryOf returns a field's marker, or "" if it has none.
 func canaryOf(field string) string { return cmp.Or(canaries[field], transientCanaries[field]) }
 
-// impersonalFields lists the event fields that hold no personal data. Add each new field either here or to canaries.
-// Like payment_id, a merchant reference identifies a payment and not a person.
-var impersonalFields = strings.Fields(`id type time order_id currency total channel region country category coupon
-	promised_at items billing_country shipping_country customer_created_at cancel_reason payment_id charge_id refund_id
-	amount method decline_code card.country card.funding shipment_id tracking_id carrier expected_at
-	terms.payment terms.shipping terms.ship_by terms.origin terms.buyer merchant_reference capture.id capture.presumed
-	decline.reason decline.network_code dispute.id dispute.reason dispute.outcome risk.score risk.level checks.address
-	checks.postal_code checks.cvc checks.three_d_secure`)
-
-func TestEveryFieldOfAnEventHasACanaryOrIsImpersonal(t *testing.T) {
-	for _, kind := range event.Types() {
-		event.FieldsOf(kind).Each(func(name string) {
-			if planted := canaryOf(name) != ""; planted == slices.Contains(impersonalFields, name) {
-				t.Errorf("%s of %s must be in either canaries or impersonalFields", name, kind)
-			}
-		})
+func TestEveryMaskedFieldHasACanary(t *testing.T) {
+	for _, name := range slices.Concat(event.FieldsWith(event.Personal), event.FieldsWith(event.FreeText)) {
+		if canaryOf(name) == "" {
+			t.Errorf("add %s to canaries, or to transientCanaries if orders don't store it", name)
+		}
 	}
 }
 
@@ -78,7 +91,7 @@ func TestEveryFieldOfAnEventHasACanaryOrIsImpersonal(t *testing.T) {
 func canariesIn(text string) (fields []string) {
 	text = strings.ToLower(text)
 	for _, field := range slices.AppendSeq(slices.Sorted(maps.Keys(canaries)), maps.Keys(transientCanaries)) {
-		if strings.Contains(text, strings.TrimPrefix(canaryOf(field), "+")) {
+		if strings.Contains(text, markerOf(field)) {
 			fields = append(fields, field)
 		}
 	}
@@ -98,6 +111,7 @@ lists:
   - {name: watched, entries: [<customer_id>, somebody-else]}
 features:
   - {name: last_agent, on: order.created, key: customer, value: client.user_agent, agg: last, windows: [1d]}
+  - {name: last_reason, on: order.cancelled, key: customer, value: cancel_reason, agg: last, windows: [1d]}
   - {name: logins, on: account.login_succeeded, key: customer, agg: count, windows: [1d]}
 rules:
   - id: watched_customer
@@ -126,6 +140,8 @@ rules:
   - {id: declined_email, entity: email, on: payment.failed, when: 'email != "x" and count(1h, email) >= 1'}
   - {id: declined_ip, entity: ip, on: payment.failed, when: 'client.ip != "192.0.2.1" and count(1h, ip) >= 1'}
   - {id: declined_card, entity: card, on: payment.failed, when: 'card != "x" and count(1h, card) >= 1'}
+  - {id: typed_reason, entity: order, on: order.cancelled, when: 'cancel_reason != "x" and coupon != "x"'}
+  - {id: typed_decline, entity: order, on: payment.failed, when: 'decline_code != "x"'}
   - {id: scored, when: 'model_score("walk") > 0.9'}
 models:
   - name: walk
@@ -136,7 +152,8 @@ models:
 // canaryAlerts is the number of alerts that canaryRules raise for canaryEvents.
 const canaryAlerts = 11
 
-// canaryMetrics defines two metrics without personal data, and four that have it in labels or top lists.
+// canaryMetrics defines two metrics without personal data, four that have it in labels or top lists, and three that
+// read free text.
 const canaryMetrics = `
 defaults: {windows: [{every: 1m, keep: 48h}, {every: 1h, keep: 90d}], grace: 1h, max_series: 100}
 metrics:
@@ -146,6 +163,9 @@ metrics:
   - {name: by_customer, on: order.created, value: count, labels: [customer_id]}
   - {name: top_buyers, on: order.created, value: top(buyer_name by count)}
   - {name: top_customers, on: order.created, value: top(customer_id by count)}
+  - {name: by_reason, on: order.cancelled, value: count, labels: [cancel_reason, coupon]}
+  - {name: by_decline, on: payment.failed, value: count, labels: [decline_code]}
+  - {name: best_coupons, on: order.created, value: top(coupon by count)}
 `
 
 // canarySettings returns a configuration that uses canaryRules and canaryMetrics, and enables custom attributes,
@@ -161,7 +181,7 @@ func canarySettings(t *testing.T) string {
 	return fmt.Sprintf(`
 attributes: [{name: buyer_name}, {name: phone}, {name: tier, values: [gold]}, {name: risk, type: number}]
 aliases: {use: always}
-topics: {accounts: accounts}
+topics: {accounts: accounts, inventory: inventory}
 rules: {file: %[1]s/rules.yaml}
 metrics: {file: %[1]s/metrics.yaml}
 `, dir)
@@ -263,8 +283,8 @@ func (r *running) awaitAnswer(token, path, expression string) (found string) {
 	return found
 }
 
-// plantCanaries sends canaryEvents, a dead letter and a comment on the customer's alert to a weir that runs with
-// canarySettings. It returns that alert's id. token must be an admin's token, or empty if sign-in is off.
+// plantCanaries sends canaryEvents, fullEvents, a dead letter and a comment on the customer's alert to a weir that runs
+// with canarySettings. It returns that alert's id. token must be an admin's token, or empty if sign-in is off.
 func (r *running) plantCanaries(token string) (alert string) {
 	r.t.Helper()
 	post := func(path, body string) {
@@ -291,5 +311,12 @@ func (r *running) plantCanaries(token string) (alert string) {
 	r.awaitAnswer(token, "/v1/alerts/"+alert, canaries["comment"])
 	post("/v1/decide", withCanaries(canaryRequest))
 	r.awaitAnswer(token, "/v1/orders/o-asked/assessments", canaries["card.fingerprint"])
+
+	post("/v1/events", fullEvents(r.t))
+	r.awaitAnswer(token, "/v1/orders/o-full", markerOf("cancel_reason"))
+	r.awaitAnswer(token, "/v1/metrics/by_reason?by=cancel_reason", regexp.QuoteMeta(event.AnyText))
+	for _, rule := range []string{"typed_reason", "typed_decline"} {
+		r.awaitAnswer(token, "/v1/alerts?rule="+rule, `"id":"(\w+)"`)
+	}
 	return alert
 }

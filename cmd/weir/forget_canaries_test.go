@@ -96,7 +96,7 @@ func canaryExcerpts(text string) string {
 
 	var excerpts strings.Builder
 	for _, field := range canariesIn(text) {
-		at := max(0, bytes.Index(lower, []byte(strings.TrimPrefix(canaryOf(field), "+"))))
+		at := max(0, bytes.Index(lower, []byte(markerOf(field))))
 		fmt.Fprintf(&excerpts, "\n  %s at byte %d: %q", field, at, text[max(0, at-around):min(len(text), at+around)])
 	}
 	return excerpts.String()

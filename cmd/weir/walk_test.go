@@ -142,6 +142,9 @@ func (r *running) walk(who walker) {
 		if who.masks && len(fields) > 0 {
 			r.t.Errorf("%s shows %v to %s: %.3000s", v.request, fields, who.role, v.reply)
 		}
+		if who.role != access.Admin && slices.Contains(fields, "unread") {
+			r.t.Errorf("%s shows a raw payload to %s: %.3000s", v.request, who.role, v.reply)
+		}
 		kind := regexp.MustCompile(`^ws|^sse|prometheus|backtest|format=\w+$`).FindString(v.request)
 		found[kind] = append(found[kind], fields...)
 	}

@@ -8,6 +8,7 @@ import (
 
 	"weir/topology/client"
 	"weir/topology/erasure"
+	"weir/topology/event"
 	"weir/topology/logic"
 	"weir/topology/metric"
 	"weir/topology/metric/sketch"
@@ -119,7 +120,8 @@ func (n renaming) labels(shape metric.Shape, labels []string) (changed int) {
 		return n.values(unknownField, labels)
 	}
 	changed = -1
-	personal := &metric.Metric{Labels: []string{customerID}}
+	// Only rows of earlier versions have free text.
+	personal := &metric.Metric{Labels: append(event.FieldsWith(event.FreeText), customerID)}
 	if shape.Own != "" {
 		personal.Labels = append(personal.Labels, strings.Split(shape.Own, ",")...)
 	}

@@ -40,6 +40,49 @@ func (m *memory) order(t *testing.T, set *metric.Set, customer string) {
 	}
 }
 
+func TestFreeTextInRowsOfEarlierVersionsIsHiddenAndErased(t *testing.T) {
+	set, err := metric.Load("test", []byte(byCustomers+
+		"  - {name: cancelled, on: order.cancelled, value: count, labels: [cancel_reason]}\n"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	const typed = "Ann rang, twice"
+	m, a := &memory{rows: map[string][]byte{}}, set.NewAccumulator()
+	a.Add(&metric.Facts{Type: event.OrderCancelled, At: noon, Order: &table.Order{},
+		Entry: &table.Entry{Reason: typed}}, 1)
+
+	r := (&erasure.Request{ID: "one", Customer: "c-7", Stand: "NAME"}).With(nil, []string{"cancel_reason:" + typed})
+	checked := 0
+	err = a.Drain(func(key string, c *table.Cell) error {
+		if !strings.HasSuffix(key, event.AnyText) {
+			t.Errorf("free text is counted in %s", key)
+		}
+		row, err := c.MarshalVT()
+		if err != nil {
+			return err
+		}
+
+		earlier := strings.Replace(key, event.AnyText, "Ann rang%2C twice", 1)
+		erased, _, err := Erase(metric.NewCurrent(set))(m, r, earlier, row)
+		if !r.InKey([]byte(earlier)) || strings.Contains(erased, "Ann") {
+			t.Errorf("the erasure leaves %s", erased)
+		}
+
+		reading := set.Lookup("cancelled").Reading(metric.CellShape(c))
+		for _, stored := range []string{earlier, erased} {
+			label := stored[strings.LastIndex(stored, "/")+1:]
+			if got := reading.Values(nil, []string{label}); got[0] != event.AnyText {
+				t.Errorf("%s is read as %s", stored, got)
+			}
+		}
+		checked++
+		return err
+	})
+	if err != nil || checked == 0 {
+		t.Fatalf("checked %d rows: %v", checked, err)
+	}
+}
+
 func TestErasedCustomerIsCountedUnderAPseudonym(t *testing.T) {
 	set, err := metric.Load("test", []byte(byCustomers))
 	if err != nil {

@@ -7,12 +7,10 @@ import (
 	"strconv"
 	"strings"
 	"time"
-	"unicode"
 
 	"weir/topology/enrich"
 	"weir/topology/erasure"
 	"weir/topology/event"
-	"weir/topology/metric"
 	"weir/topology/rule"
 	"weir/topology/table"
 )
@@ -85,6 +83,7 @@ func Archived(o *table.Order, keepCustomer bool) *table.Order {
 		}
 		a.Entries, a.LastAtMs = append(a.Entries, kept), max(a.LastAtMs, e.AtMs)
 	}
+	stripFreeText(a)
 	return a
 }
 
@@ -112,11 +111,8 @@ func archivedEntry(e *table.Entry, ids serials) *table.Entry {
 	if brand := e.Card.Network(); brand != "" {
 		a.Card = &table.Card{Brand: brand}
 	}
-	switch t := event.Type(e.Type); {
-	case t.IsShipment(): // see metric.AllDelivered
+	if event.Type(e.Type).IsShipment() { // see metric.AllDelivered
 		a.Topic, a.Offset = ids.of(e.Topic), e.Offset
-	case !t.IsPayment() && !isCode(e.Reason): // staff may type the reason for a cancellation
-		a.Reason = metric.Other
 	}
 	for _, field := range e.Attributes {
 		if IsArchivedField(field.Name) {
@@ -124,13 +120,6 @@ func archivedEntry(e *table.Entry, ids serials) *table.Entry {
 		}
 	}
 	return a
-}
-
-// isCode reports whether text is a single word, such as out_of_stock.
-func isCode(text string) bool {
-	return !strings.ContainsFunc(text, func(r rune) bool {
-		return r > unicode.MaxASCII || !unicode.IsLetter(r) && !unicode.IsDigit(r) && r != '_' && r != '-'
-	})
 }
 
 // IsArchivedField reports whether the archive keeps a custom field. It keeps no free text, but the text fields that
@@ -162,6 +151,7 @@ func EraseArchived(r *erasure.Request, o *table.Order) bool {
 	for _, e := range o.Entries {
 		e.CustomerId, e.EmailHash = r.Name(e.CustomerId), erasedEmail(r, e.EmailHash)
 	}
+	stripFreeText(o) // earlier versions archived some
 	return true
 }
 

@@ -110,6 +110,7 @@ func depersonalize(r *erasure.Request, o *table.Order, metrics *metric.Set) {
 	nameGuest(r, o)
 	o.EmailHash, o.ShippingAddressHash, o.CustomerCreatedAtMs, o.Client = erasedEmail(r, o.EmailHash), "", 0, nil
 	o.EmailDomain, o.ShippingDoorHash = "", ""
+	stripFreeText(o)
 	o.Raised = slices.DeleteFunc(o.Raised, func(raised *table.Raised) bool { // the alerts themselves are kept
 		kind, _, _ := strings.Cut(raised.Entity, ":")
 		return erasure.IsHandle(kind)
@@ -130,7 +131,24 @@ func depersonalize(r *erasure.Request, o *table.Order, metrics *metric.Set) {
 	}
 }
 
-// stripEntry removes an event's personal data, except for its payer and its custom fields.
+// eachFreeText calls do for each of an order's values that is free text.
+func eachFreeText(o *table.Order, do func(field string, text *string)) {
+	if event.IsFreeText("coupon", o.Coupon) {
+		do("coupon", &o.Coupon)
+	}
+	for _, e := range o.Entries {
+		if field := event.Type(e.Type).ReasonField(); event.IsFreeText(field, e.Reason) {
+			do(field, &e.Reason)
+		}
+	}
+}
+
+// stripFreeText replaces an order's free text with the label that metrics have counted for it.
+func stripFreeText(o *table.Order) {
+	eachFreeText(o, func(_ string, text *string) { *text = event.AnyText })
+}
+
+// stripEntry removes an event's personal data, except for its payer, its free text and its custom fields.
 func stripEntry(e *table.Entry) {
 	e.EmailDomain, e.Client, e.Omitted = "", nil, nil
 	if e.Card != nil {
@@ -159,6 +177,12 @@ func Traces(o *table.Order) (traces []string) {
 	add("address", o.ShippingAddressHash)
 	add("address", o.ShippingDoorHash)
 	addClient(o.Client)
+	eachFreeText(o, func(field string, text *string) {
+		add(field, *text)
+		if label := metric.Stored(*text); label != *text { // metrics of earlier versions have it
+			add(field, label)
+		}
+	})
 	for _, e := range o.Entries {
 		addClient(e.Client)
 		add("email", e.EmailHash)
@@ -243,6 +267,7 @@ func anonymize(o *table.Order, ev *event.Event, pseudonym string) {
 // stripOrder removes the personal data of an order that names no customer.
 func stripOrder(row *table.Order) {
 	row.Client, row.ShippingAddressHash, row.ShippingDoorHash = nil, "", ""
+	stripFreeText(row)
 	for _, e := range row.Entries {
 		e.CustomerId, e.EmailHash = "", ""
 		stripEntry(e)
@@ -251,15 +276,15 @@ func stripOrder(row *table.Order) {
 
 // stripEvent removes an event's personal data, and gives its customer a pseudonym.
 func stripEvent(o *table.Order, ev *event.Event, pseudonym string) {
-	ev.Omitted = nil // it quotes values
-	if ev.CustomerID != "" {
+	hasCustomer := ev.CustomerID != ""
+	isErasedGuest := ev.Type == event.OrderCreated && !hasCustomer && ev.EmailHash == pseudonym // see EraseEvent
+	ev.Card.Brand = cmp.Or(ev.Card.Brand, event.BrandOfBIN(ev.Card.BIN))
+
+	ev.RemovePersonal()
+	if hasCustomer {
 		ev.CustomerID = pseudonym
+	} else if isErasedGuest {
+		ev.EmailHash = pseudonym
 	}
-	if ev.Type != event.OrderCreated || ev.CustomerID != "" || ev.EmailHash != pseudonym { // see EraseEvent
-		ev.EmailHash = ""
-	}
-	ev.ShippingAddressHash, ev.ShippingDoorHash, ev.CustomerCreatedAt, ev.Client = "", "", 0, event.Client{}
-	ev.EmailDomain, ev.Card = "", event.Card{Country: ev.Card.Country, Funding: ev.Card.Funding,
-		Brand: cmp.Or(ev.Card.Brand, event.BrandOfBIN(ev.Card.BIN))}
 	ev.Attributes = slices.DeleteFunc(ev.Attributes, func(a event.AttributeValue) bool { return isErasedValue(o, a) })
 }

@@ -53,8 +53,8 @@ func (r *Request) Message(m protoreflect.Message) {
 // erased is the placeholder for a personal value in an explanation.
 const erased = "(erased)"
 
-// eraseExplanation removes the personal values that a rule compared. In findings about the customer's own events it
-// removes all of them, even values that other customers share.
+// eraseExplanation removes the personal values and free text that a rule compared. In findings about the customer's own
+// events it removes all of them, even values that other customers share.
 func (r *Request) eraseExplanation(f *table.Finding) {
 	isTheirs := r.Renamed(f.Entity) != f.Entity || f.Entity == r.StandEntity() || r.HasOrder(f.OrderId) ||
 		slices.ContainsFunc(f.Predicates, func(p *table.Predicate) bool { return p.Entity == r.Entity() })
@@ -65,11 +65,10 @@ func (r *Request) eraseExplanation(f *table.Finding) {
 		}
 		isNumber := p.Operator != "" && strings.Contains("< <= > >=", p.Operator)
 		_, right, _ := strings.Cut(p.Text, " "+p.Operator+" ") // a feature may be compared with a personal field
-		if !rule.ReadsPersonal(cmp.Or(p.Feature, p.Text), isNumber) && !rule.ReadsPersonal(right, isNumber) {
-			continue
-		}
+		isPersonal := rule.ReadsPersonal(cmp.Or(p.Feature, p.Text), isNumber) || rule.ReadsPersonal(right, isNumber)
 		for _, value := range []*string{&p.Observed, &p.Threshold} {
 			switch {
+			case !isPersonal && (isNumber || !rule.ShowsFreeText(p.Text+" "+p.Feature, *value)):
 			case slices.Contains([]string{"", "true", "false", "unknown", r.Stand}, *value):
 			case value == &p.Threshold && strings.Contains(p.Text, *value): // a constant from the rule's own text
 			case *value == r.Customer && (isTheirs || strings.Contains(p.Text, "customer")):

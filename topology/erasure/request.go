@@ -107,7 +107,8 @@ func (r *Request) Renamed(entity string) string {
 		return r.StandEntity()
 	}
 	if name, ok := r.traces().Names[entity]; ok {
-		if of, _, _ := strings.Cut(entity, ":"); IsHandle(of) || of == "order" {
+		if of, _, _ := strings.Cut(entity, ":"); IsHandle(of) || of == "order" ||
+			event.PrivacyOf(of) == event.FreeText {
 			return of + ":" + name
 		}
 	}

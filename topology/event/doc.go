@@ -37,6 +37,8 @@
 //
 // ParseConstant (constant.go) reads what people compare a field with, in rules and metrics, as events are read.
 //
+// privacy.go decides, for all of weir, which fields are personal. freetext.go tells codes from what people have typed.
+//
 // cardnumber.go detects card numbers, for all of weir. redact.go removes them from events and from raw records.
 //
 // hash.go hashes email and postal addresses, for all of weir. plain.go reads them from records, and redacts them.

@@ -64,7 +64,7 @@ var orderFields = map[string]textField{
 	"channel":     func(f *Facts, _ *table.Item) string { return f.Order.Channel },
 	"category":    func(f *Facts, _ *table.Item) string { return f.Order.Category },
 	"customer_id": func(f *Facts, _ *table.Item) string { return f.Order.CustomerId },
-	"coupon":      func(f *Facts, _ *table.Item) string { return f.Order.Coupon },
+	"coupon":      coupon,
 	"currency":    func(f *Facts, _ *table.Item) string { return f.Order.Currency },
 
 	"origin":        func(f *Facts, _ *table.Item) string { return f.Order.Terms.GetOrigin() },
@@ -87,11 +87,11 @@ var itemFields = map[string]textField{
 }
 
 var (
-	cancelFields  = map[string]textField{"cancel_reason": reason}
+	cancelFields  = map[string]textField{"cancel_reason": reason("cancel_reason")}
 	paymentFields = map[string]textField{
 		"method":       origin,
 		"currency":     func(f *Facts, _ *table.Item) string { return f.Entry.GetCurrency() },
-		"decline_code": reason,
+		"decline_code": reason("decline_code"),
 
 		"card_brand":      func(f *Facts, _ *table.Item) string { return f.Order.BrandOf(f.Entry) },
 		"decline_reason":  func(f *Facts, _ *table.Item) string { return f.Entry.GetDeclineReason() },
@@ -111,7 +111,13 @@ var (
 const binLabel = "bin"
 
 func origin(f *Facts, _ *table.Item) string { return f.Entry.GetSource() }
-func reason(f *Facts, _ *table.Item) string { return f.Entry.GetReason() }
+
+// Free text never becomes a label. That keeps it out of metrics, facts, lists of orders and all that is made from them.
+func coupon(f *Facts, _ *table.Item) string { return event.WithoutFreeText("coupon", f.Order.Coupon) }
+
+func reason(field string) textField {
+	return func(f *Facts, _ *table.Item) string { return event.WithoutFreeText(field, f.Entry.GetReason()) }
+}
 
 // paymentTerms returns how the order is to be paid. A known order without terms is prepaid.
 func paymentTerms(f *Facts, _ *table.Item) string {
@@ -303,6 +309,9 @@ func parseCondition(text string) (condition, error) {
 		}
 		if plain != "" && plain != None && plain != Other {
 			constant, err := event.ParseConstant(eventField(name), plain)
+			if event.IsFreeText(name, constant) {
+				err = fmt.Errorf("%q is free text, which metrics count as %s; send a code instead", plain, event.AnyText)
+			}
 			if err != nil {
 				c.never = cmp.Or(c.never, fmt.Errorf("condition %q: %w", text, err))
 			} else {

@@ -7,6 +7,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 
 	"weir/topology/event"
+	"weir/topology/table"
 )
 
 // Reading describes how to interpret rows of one shape under the metric's current definition.
@@ -15,6 +16,8 @@ type Reading struct {
 	Other bool  // the rows count something else and must be ignored
 	Older int   // 0 for the current period; n for the nth previous period with the same definition
 	from  []int // for each of the metric's labels, its index in the row's key, or -1 if absent
+
+	labels []string // the metric's labels, if any of them can hold free text
 }
 
 // Reading returns the Reading for rows of shape s. Labels that the metric no longer has are dropped, so their rows
@@ -28,6 +31,9 @@ func (m *Metric) Reading(s Shape) Reading {
 	}
 	for _, name := range m.Labels {
 		r.from = append(r.from, s.index(name))
+		if event.PrivacyOf(name) == event.FreeText {
+			r.labels = m.Labels
+		}
 	}
 	return r
 }
@@ -38,6 +44,36 @@ func (r *Reading) Lacks(label int) bool { return r.from[label] < 0 }
 // Values appends a row's label values to the given slice, in the order of the metric's current labels. The values may
 // be escaped, as they are in the key, or unescaped, as ParseKey returns them.
 func (r *Reading) Values(into, values []string) []string {
+	start := len(into)
+	into = r.arrange(into, values)
+
+	for i, name := range r.labels[:min(len(r.labels), len(into)-start)] { // the key of an open session has no labels
+		into[start+i] = Shown(name, into[start+i])
+	}
+	return into
+}
+
+// Shown returns how a stored label or top-list entry is read. Earlier versions stored free text, and an erasure gives
+// that a random name. Both are read as event.AnyText. The value may be escaped.
+func Shown(field, value string) string {
+	if value == None || value == Other || event.PrivacyOf(field) != event.FreeText {
+		return value
+	}
+
+	text := value
+	if unescaped, err := unescape(value); err == nil {
+		text = unescaped
+	}
+	if event.IsFreeText(field, text) || table.IsStandIn(text) {
+		return event.AnyText
+	}
+	return value
+}
+
+// Stored returns a label's value as rows have it, which is shortened if it is long.
+func Stored(value string) string { return labelValue(value) }
+
+func (r *Reading) arrange(into, values []string) []string {
 	if r.same {
 		return append(into, values...)
 	}

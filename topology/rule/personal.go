@@ -11,8 +11,7 @@ import (
 // IsPersonalField reports whether a custom field can hold free text, such as a name. To be safe, fields that aren't
 // declared in this process count as personal.
 func IsPersonalField(name string) bool {
-	a := event.AttributeOf(name)
-	return a == nil || a.Type == event.AttributeText && len(a.Values) == 0
+	return event.AttributeOf(name) == nil || event.PrivacyOf(name) == event.Personal
 }
 
 var (
@@ -27,32 +26,48 @@ var (
 	unreservedCall = regexp.MustCompile(`\b(` + approxName + `|` + modelScoreName + `|` + uncitedName + `)\s*\(`)
 )
 
-// Fields in personalFields are personal, and so are their subfields (such as client.ip and card.bin), except for
-// harmlessFields.
+// Rules have more names than events have fields. Those in personalNames stand for personal fields, and so do their
+// subfields, such as card.age.
 var (
-	personalFields = []string{"customer", "customer_id", "card", "client", "ip", "device", "email", "email_hash",
-		"email_domain", "address", "shipping_address_hash"}
-	harmlessFields = []string{"card.country", "card.funding", SurgeTraits, "surge.declined", "surge.paid", "surge.usual"}
+	personalNames = []string{"customer", "card", "client", "ip", "device", "email", "address"}
+	harmlessNames = []string{SurgeTraits, "surge.declined", "surge.paid", "surge.usual"}
 )
 
 // ReadsPersonal reports whether the value of an expression or feature may be personal data. Masking and erasure both
 // use it on the comparisons in an alert's explanation.
 func ReadsPersonal(expression string, isNumber bool) bool {
-	if countingFeature.MatchString(expression) {
-		return false
-	}
-	expression = groupedBy.ReplaceAllString(expressionConstants.ReplaceAllString(expression, ""), "")
-	expression = unreservedCall.ReplaceAllString(expression, "(")
-	return slices.ContainsFunc(expressionNames.FindAllString(expression, -1), func(name string) bool {
+	return slices.ContainsFunc(valueNames(expression), func(name string) bool {
 		object, _, _ := strings.Cut(name, ".")
-		switch {
-		case event.AttributeOf(name) != nil:
-			return IsPersonalField(name)
-		case slices.Contains(harmlessFields, name):
+		switch privacy := event.PrivacyOf(name); {
+		case privacy == event.Personal:
+			return true
+		case event.AttributeOf(name) != nil, privacy != event.Unknown && IsReserved(name):
 			return false
-		case slices.Contains(personalFields, name) || slices.Contains(personalFields, object):
+		case slices.Contains(harmlessNames, name):
+			return false
+		case slices.Contains(personalNames, object):
 			return true
 		}
 		return !IsReserved(name) && !isNumber // a named feature, which could hold anything
 	})
+}
+
+// ShowsFreeText reports whether a value of an expression or feature may be free text from one of the fields it reads.
+// The expression's own constants and lists aren't.
+func ShowsFreeText(expression, value string) bool {
+	if strings.Contains(expression, value) {
+		return false
+	}
+	return slices.ContainsFunc(valueNames(expression), func(name string) bool { return event.IsFreeText(name, value) })
+}
+
+// valueNames returns the fields and features that the value of an expression can come from.
+func valueNames(expression string) []string {
+	if countingFeature.MatchString(expression) {
+		return nil
+	}
+
+	expression = groupedBy.ReplaceAllString(expressionConstants.ReplaceAllString(expression, ""), "")
+	expression = unreservedCall.ReplaceAllString(expression, "(")
+	return expressionNames.FindAllString(expression, -1)
 }

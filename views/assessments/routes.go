@@ -142,7 +142,7 @@ func maskAsked(m *personal.Mask, a *assessment.Asked) {
 	mask := func(entities []string) []string {
 		masked := make([]string, len(entities))
 		for i, entity := range entities {
-			masked[i] = m.Field("entity", entity)
+			masked[i] = m.Entity(entity)
 		}
 		return masked
 	}
@@ -153,6 +153,8 @@ func maskAsked(m *personal.Mask, a *assessment.Asked) {
 func maskValue(m *personal.Mask, v *assessment.Value) {
 	if v.Model == "" && rule.ReadsPersonal(v.Condition, strings.ContainsAny(v.Condition, "<>")) {
 		v.Observed, v.Threshold = m.Hide(v.Observed), m.Hide(v.Threshold)
+	} else {
+		v.Observed, v.Threshold = m.Observed(v.Condition, v.Observed), m.Observed(v.Condition, v.Threshold)
 	}
 	v.Condition = m.Constants(v.Condition)
 }

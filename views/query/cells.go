@@ -29,7 +29,7 @@ func (q *Query) fill(p *Point, c *table.Cell) error {
 	case metric.Top:
 		p.Value = n
 		for _, e := range c.GetTop()[:min(q.TopN, len(c.GetTop()))] {
-			entry := TopEntry{Value: e.Value, Count: e.Count, Error: e.Error}
+			entry := TopEntry{Value: metric.Shown(q.Def.Of, e.Value), Count: e.Count, Error: e.Error}
 			if q.nameOf != nil {
 				entry.Name = q.nameOf(e.Value)
 			}

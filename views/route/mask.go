@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"weir/topology/event"
 	"weir/views/personal"
 	"weir/views/query"
 )
@@ -165,11 +166,24 @@ func (m masker) fields(v reflect.Value, shown []string, all bool) {
 			m.fields(value, shown, all)
 		case m.renames != nil && (!value.CanSet() || field.Tag.Get("json") == "-"):
 		case field.Name == "Entity" && value.Kind() == reflect.String && !all && !slices.Contains(shown, field.Name):
-			value.SetString(m.Field("entity", value.String()))
+			value.SetString(m.Entity(value.String()))
+		case m.renames == nil && isFreeTextField(field) && (all || slices.Contains(shown, field.Name)):
+			value.SetString(m.Label(jsonName(field), value.String()))
 		default:
 			m.value(value, all || slices.Contains(shown, field.Name))
 		}
 	}
+}
+
+// isFreeTextField reports whether a field is named after an event's field that can hold free text. Such a field shows
+// only codes, in whichever response it is.
+func isFreeTextField(f reflect.StructField) bool {
+	return f.Type.Kind() == reflect.String && event.PrivacyOf(jsonName(f)) == event.FreeText
+}
+
+func jsonName(f reflect.StructField) string {
+	name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
+	return name
 }
 
 // isPart reports whether a field is covered by its parent's declaration, which is true for anonymous struct types and

@@ -22,6 +22,7 @@ import (
 	"weir/topology/outcome"
 	"weir/topology/table"
 	"weir/views/labels"
+	"weir/views/personal"
 	"weir/views/query"
 	"weir/views/queue"
 	"weir/views/route"
@@ -65,10 +66,15 @@ var masks = []route.Mask{
 	route.Impersonal[OrderOutcome](),
 	route.Impersonal[OrderLabel](),
 	route.Shows[Facts]("Number Store Region Country Channel Category Coupon BillingCountry ShippingCountry"),
-	route.Shows[Entry](
-		"ID Type Topic Source Reference Country Reason PartID DeclineReason DisputeReason DisputeOutcome"),
+	route.Edits("ID Type Topic Source Reference Country Reason PartID DeclineReason DisputeReason DisputeOutcome",
+		maskEntry),
 	route.Shows[Raised]("Rule"),
 	route.Shows[Client](""),
+}
+
+func maskEntry(m *personal.Mask, e *Entry) {
+	t, _ := event.ParseType(e.Type) // the zero type has the stricter test
+	e.Reason = m.Label(t.ReasonField(), e.Reason)
 }
 
 func (s *Routes) routes(r route.Router) {

@@ -324,6 +324,8 @@ func maskPredicate(m *personal.Mask, p *alert.Predicate) {
 	}
 	if isPersonal {
 		p.Observed, p.Threshold = m.Hide(p.Observed), m.Hide(p.Threshold)
+	} else if both := p.Text + " " + p.Feature; !isNumber {
+		p.Observed, p.Threshold = m.Observed(both, p.Observed), m.Observed(both, p.Threshold)
 	}
 	p.Text, p.Feature = m.Constants(p.Text), m.Constants(p.Feature)
 }

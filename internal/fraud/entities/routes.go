@@ -305,6 +305,8 @@ func (s *Routes) listEntities(ctx context.Context, in *entitiesInput) (*entities
 func maskFeature(m *personal.Mask, f *Feature) {
 	if text, ok := f.Value.(string); ok && rule.ReadsPersonal(f.Text, false) {
 		f.Value = m.Hide(text)
+	} else if ok {
+		f.Value = m.Observed(f.Text, text)
 	}
 	f.Text = m.Constants(f.Text)
 }

@@ -174,7 +174,10 @@ func alertEntries(a *table.Alert) []TimelineEntry {
 	return out
 }
 
-func maskTimelineEntry(_ *personal.Mask, e *TimelineEntry) {
+func maskTimelineEntry(m *personal.Mask, e *TimelineEntry) {
+	if t, isEvent := event.ParseType(e.What); isEvent {
+		e.Reason = m.Label(t.ReasonField(), e.Reason)
+	}
 	if e.Kind == "decision" {
 		bodies.HideComment(&e.Reason)
 	}

@@ -60,9 +60,9 @@ const (
 // fields converts stored messages to values for JSON. It writes times in RFC 3339 and without the suffix _ms, hashes in
 // hexadecimal, and only the size of bytes.
 type fields struct {
-	mask           *personal.Mask // may be nil
-	showsTopValues bool
-	room           int
+	mask  *personal.Mask // may be nil
+	topOf string         // the field whose values a top list has; they are all masked if it is unknown
+	room  int
 }
 
 func newFields(mask *personal.Mask) *fields { return &fields{mask: mask, room: maxValues} }
@@ -143,13 +143,17 @@ func (f *fields) text(in protoreflect.Message, name, text string, masksAll bool)
 	case *table.Attribute:
 		isShown = isShown || !rule.IsPersonalField(m.Name)
 	case *table.TopEntry:
-		isShown = f.showsTopValues
+		isShown = f.topOf != "" && f.mask.Label(f.topOf, text) == text
+	case *table.Entry:
+		if name == "reason" {
+			name = event.Type(m.Type).ReasonField()
+		}
 	}
 
 	switch {
 	case name == "entity":
-		return f.mask.Field(name, text)
-	case isShown && !masksAll:
+		return f.mask.Entity(text)
+	case isShown && !masksAll && !event.IsFreeText(name, text):
 		return text
 	}
 	return f.mask.Hide(text)

@@ -125,7 +125,7 @@ func (q *question) shownKey(t views.Table, key string, data []byte) string {
 		_, names := q.definitionOf(key, data)
 		return MaskMetricKey(q.mask, key, names)
 	case topology.GroupEntities, topology.GroupAlerts:
-		return q.mask.Field("entity", key)
+		return q.mask.Entity(key)
 	}
 	return key
 }

@@ -74,7 +74,7 @@ func MaskMetricKey(mask *personal.Mask, key string, names []string) string {
 
 	labels := strings.Split(parts[3], ",") // they stay escaped, so that revealing the masks gives the key again
 	for i, value := range labels {
-		if len(names) != len(labels) || personal.IsLabel(names[i]) {
+		if len(names) != len(labels) || mask.Label(names[i], value) != value {
 			labels[i] = mask.Hide(value)
 		}
 	}

@@ -14,7 +14,6 @@ import (
 	"weir/topology/spelling"
 	"weir/topology/table"
 	"weir/views"
-	"weir/views/personal"
 )
 
 // decode returns a row in a few words, and its fields.
@@ -88,7 +87,7 @@ func (q *question) decodeCell(t views.Table, key string, data []byte) (string, m
 		return "", nil, err
 	}
 
-	f.showsTopValues = !personal.Names(m)
+	f.topOf = m.Of
 	value, labels := f.of(&cell), map[string]string{}
 	plain, _ := metric.CutShape(key)
 	parsed, err := metric.ParseKey(plain)
