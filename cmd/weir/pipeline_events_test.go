@@ -27,7 +27,7 @@ func (r *running) discoverPipeline(token string, add func(name, value string)) {
 	r.t.Helper()
 	rows := map[string]bool{}
 	addRow := func(table, key string) { rows[table+"&key="+url.QueryEscape(key)] = true }
-	for _, search := range []string{"o-1", "o-declined", "account."} {
+	for _, search := range []string{"o-1", "o-declined", "o-full+order.", "o-full+failed", "account."} {
 		events := r.tail(token, "q="+search).Events
 		for _, e := range events[max(0, len(events)-6):] { // the walk adds later ones
 			add("event", fmt.Sprintf("%s/%d/%d", e.Topic, e.Partition, e.Offset))
@@ -325,8 +325,8 @@ func (s *tailedShop) checkLookup() {
 func (s *tailedShop) checkRoles() {
 	t := s.t
 	for search, want := range map[string][3]int{ // how many events a viewer, an analyst and an admin find
-		"pay-1": {3, 3, 3}, "203.0.113.7": {0, 1, 1}, "Ann+Example": {0, 1, 1}, "ann-77": {0, 2, 3}, "much": {0, 0, 1},
-		"note+card": {0, 1, 1}, "4242%22": {0, 0, 0},
+		"pay-1": {3, 3, 3}, "203.0.113.7": {0, 0, 1}, "Ann+Example": {0, 0, 1}, "ann-77": {0, 0, 3}, "much": {0, 0, 1},
+		"note+card": {0, 0, 1}, "4242%22": {0, 0, 0},
 	} {
 		var got [3]int
 		for i, token := range []string{s.viewer, s.analyst, s.admin} {
@@ -343,8 +343,8 @@ func (s *tailedShop) checkRoles() {
 			strings.Contains(text, "203.0.113") || strings.Contains(text, `"payload":`) {
 			t.Errorf("a viewer sees %s", text)
 		}
-		if isShown := s.pathOf(s.analyst, e).Payload != nil; isShown != (e.Invalid == "") {
-			t.Errorf("whether an analyst sees the payload of %+v: %t", e, isShown)
+		if s.pathOf(s.analyst, e).Payload != nil {
+			t.Errorf("an analyst sees the payload of %+v", e)
 		}
 	}
 

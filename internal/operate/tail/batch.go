@@ -51,7 +51,7 @@ func (b *batch) add(r *record, i int) {
 	if m.OrderID == "" && b.ofOrder != nil {
 		m.OrderID = b.ofOrder(r, i)
 	}
-	isMatch, needsPayload := r.match(i, &m.TailEvent, b.words, b.sight)
+	isMatch, needsPayload := r.match(i, &m.TailEvent, b.words, b.inPayloads)
 	if !isMatch {
 		return
 	}

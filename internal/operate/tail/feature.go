@@ -84,7 +84,7 @@ func (s *service) list(ctx context.Context, in *listInput) (*listOutput, error) 
 	if f.text == "" {
 		route.SkipAudit(ctx) // the list has no personal data
 	} else {
-		f.sight = s.sightOf(ctx)
+		f.inPayloads = s.seesPayloads(ctx)
 		route.SetAuditDetail(ctx, "", "event:"+f.text+"…")
 	}
 
@@ -136,15 +136,10 @@ func (s *service) unknownTopic() string {
 	return "unknown source topic; use one of " + strings.Join(s.topics, ", ")
 }
 
-// sightOf returns how much of a record the user may see.
-func (s *service) sightOf(ctx context.Context) sight {
-	switch {
-	case route.Hides(ctx):
-		return summaries
-	case s.Routes.SignIn != nil && !access.From(ctx).Role.Includes(access.Admin):
-		return validPayloads
-	}
-	return allPayloads
+// seesPayloads reports whether the user may see and search whole records. Only admins may, because a record can contain
+// anything that the shop has sent.
+func (s *service) seesPayloads(ctx context.Context) bool {
+	return s.Routes.SignIn == nil || access.From(ctx).Role.Includes(access.Admin)
 }
 
 // problem converts an error of a table or of Kafka.

@@ -58,7 +58,7 @@ func (s *service) pathOf(ctx context.Context, r *record, i int) (*EventPath, err
 	}
 
 	isErased, cannotTell := t.mayBeErased()
-	t.addPayload(s.sightOf(ctx), isErased, cannotTell)
+	t.addPayload(ctx, isErased, cannotTell)
 
 	var err error
 	switch {
@@ -296,7 +296,7 @@ func (t *trace) findLetter(ctx context.Context) error {
 			return nil
 		}
 		why := h[event.HeaderReason]
-		if detail := h[event.HeaderDetail]; len(detail) > 0 && t.sightOf(ctx) == allPayloads {
+		if detail := h[event.HeaderDetail]; len(detail) > 0 && t.seesPayloads(ctx) {
 			if isErased, _ := t.mayBeErased(); !isErased { // the detail quotes the record
 				why = detail
 			}
@@ -330,14 +330,10 @@ func (t *trace) mayBeErased() (bool, error) {
 }
 
 // addPayload adds the record, or says why it is hidden.
-func (t *trace) addPayload(by sight, mayBeErased bool, cannotTell error) {
-	isForAdmins := t.out.Outcome == refused ||
-		slices.ContainsFunc(t.record.parts, func(p part) bool { return !p.isValid() })
+func (t *trace) addPayload(ctx context.Context, mayBeErased bool, cannotTell error) {
 	switch {
-	case by == summaries:
-		t.out.PayloadHidden = "Your role can't see payloads, because they have personal data."
-	case by != allPayloads && isForAdmins:
-		t.out.PayloadHidden = "Only admins can see a record that weir refused or skipped."
+	case !t.seesPayloads(ctx):
+		t.out.PayloadHidden = "Only admins can see payloads, because they can contain anything."
 	case cannotTell != nil:
 		t.out.PayloadHidden = "Hidden until the orders table can show that its customer hasn't been erased."
 	case mayBeErased:

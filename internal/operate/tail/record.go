@@ -23,15 +23,6 @@ import (
 	"weir/topology/spelling"
 )
 
-// sight is how much of a record a role may see, and therefore search.
-type sight int
-
-const (
-	summaries     sight = iota // roles that see masks
-	validPayloads              // other roles below admin
-	allPayloads                // also records that weir can't read, which may contain anything
-)
-
 const (
 	schemaWithin    = 2 * time.Second // the wait for a schema registry, in one read
 	maxPayloadBytes = 64 << 10
@@ -137,7 +128,8 @@ func (r *record) summary(i int) TailEvent {
 	if ev.HasAmount && ev.Currency != "" {
 		out.Amount = new(bodies.MoneyOf(ev.AmountMinor, ev.Currency))
 	}
-	out.Detail = strings.Join(strings.Fields(ev.Method+" "+ev.DeclineCode+" "+ev.Carrier+" "+ev.Channel), " ")
+	declineCode := event.WithoutFreeText("decline_code", ev.DeclineCode)
+	out.Detail = strings.Join(strings.Fields(ev.Method+" "+declineCode+" "+ev.Carrier+" "+ev.Channel), " ")
 	if ev.Type.HasOrder() {
 		out.ID, out.OrderID = ev.ID, ev.OrderID
 		out.Reference = cmp.Or(ev.PaymentID, ev.ChargeID, ev.RefundID, ev.ShipmentID, ev.TrackingID, ev.MerchantReference)
@@ -145,17 +137,14 @@ func (r *record) summary(i int) TailEvent {
 	return out
 }
 
-// maySee reports whether a role may see a part's payload, unless its customer is erased.
-func (s sight) maySee(p *part) bool { return s == allPayloads || s == validPayloads && p.isValid() }
-
 // match reports whether an event has all the words, which are in lower case, and whether any is only in its payload.
-func (r *record) match(i int, summary *TailEvent, words []string, by sight) (isMatch, needsPayload bool) {
+func (r *record) match(i int, summary *TailEvent, words []string, inPayload bool) (isMatch, needsPayload bool) {
 	if len(words) == 0 {
 		return true, false
 	}
 	text := strings.ToLower(searchable(summary))
 	words = slices.DeleteFunc(slices.Clone(words), func(word string) bool { return strings.Contains(text, word) })
-	if len(words) == 0 || !by.maySee(&r.parts[i]) {
+	if len(words) == 0 || !inPayload {
 		return len(words) == 0, false
 	}
 

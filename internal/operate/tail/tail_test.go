@@ -95,10 +95,10 @@ func TestAFilterFindsKeysAndHeadersButNoCardNumbers(t *testing.T) {
 	}
 	for word, want := range map[string]bool{"cart-77": true, "abc123": true, "4242424242424242": false} {
 		summary := r.summary(0)
-		if got, _ := r.match(0, &summary, []string{word}, validPayloads); got != want {
+		if got, _ := r.match(0, &summary, []string{word}, true); got != want {
 			t.Errorf("%s matches: %t", word, got)
 		}
-		if got, _ := r.match(0, &summary, []string{word}, summaries); got {
+		if got, _ := r.match(0, &summary, []string{word}, false); got {
 			t.Errorf("a viewer finds %s", word)
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"weir/views/route"
 )
 
-// The handler masks labels and keys of windows itself, and leaves out the payload for roles that see masks.
+// The handler masks labels and keys of windows itself, and leaves out the payload for all but admins.
 var masks = []route.Mask{
 	route.Impersonal[Tail](),
 	route.Impersonal[TailEvent](),

@@ -36,11 +36,11 @@ var (
 
 // filter selects events. Requests with the same filter share a window.
 type filter struct {
-	text      string
-	sight     sight
-	topic     string // empty for all
-	partition int32
-	limit     int
+	text       string
+	inPayloads bool
+	topic      string // empty for all
+	partition  int32
+	limit      int
 }
 
 func (f filter) has(p place) bool {
