@@ -6,6 +6,7 @@ import (
 	"encoding/json/jsontext"
 	"encoding/json/v2"
 	"errors"
+	"maps"
 	"net/http"
 	"slices"
 	"time"
@@ -143,14 +144,25 @@ func Anonymize(o *table.Order, ev *event.Event, record []byte) []byte {
 	orders.EraseEvent(o, ev)
 	// Events have rounded prices and quantities, so only the record has those of 0.75 kg at 1.99.
 	var sent struct {
-		Items jsontext.Value `json:"items"`
+		Items []map[string]jsontext.Value `json:"items"`
 	}
 	isRounded := func(item event.Item) bool { return item.AmountMinor != 0 }
 	if !slices.ContainsFunc(ev.Items, isRounded) || json.Unmarshal(record, &sent) != nil || sent.Items == nil {
 		return event.AppendJSON(nil, ev)
 	}
+
+	for _, item := range sent.Items { // a line's other members, such as an engraving, can hold anything too
+		maps.DeleteFunc(item, func(name string, value jsontext.Value) bool {
+			return event.PrivacyOf("items."+name) != event.Kept || value.Kind() == '{' || value.Kind() == '['
+		})
+	}
+	items, err := json.Marshal(sent.Items, json.Deterministic(true))
+	if err != nil {
+		return event.AppendJSON(nil, ev)
+	}
+
 	rest := *ev
 	rest.Items = nil
 	encoded := event.AppendJSON(nil, &rest)
-	return slices.Concat(encoded[:len(encoded)-1], []byte(`,"items":`), sent.Items, []byte("}"))
+	return slices.Concat(encoded[:len(encoded)-1], []byte(`,"items":`), items, []byte("}"))
 }
