@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/topology/erasure"
+	"weir/topology/event"
 	"weir/topology/metric"
 	"weir/topology/rule"
 )
@@ -148,11 +149,12 @@ func (e *Erasures) Anonymize(t *Table, row Row) (changed bool) {
 	rename := func(id string) string { return cmp.Or(e.nameOf(customerKind+":"+id, writtenAt), id) }
 	for i, c := range t.Columns {
 		was := row[i]
-		if was == nil || c.privacy == harmless {
-			continue
-		}
 		value, _ := was.(string)
 		switch {
+		case was == nil:
+		case name != "" && event.IsFreeText(c.Name, value):
+			row[i] = event.AnyText
+		case c.privacy == harmless:
 		case c.privacy == topList:
 			if e.listsCustomers(row[t.Index("metric")]) {
 				row[i] = renameInList(value, rename)

@@ -30,7 +30,7 @@ func factTable(of facts.Table) *Table {
 			column.privacy = customerID
 		case c.Name == customerKind:
 			column.privacy = entityName
-		case c.Personal || c.Name == "cancel_reason": // staff may have typed it
+		case c.Personal:
 			column.privacy = private
 		}
 		t.Columns = append(t.Columns, column)
