@@ -207,8 +207,7 @@ func create(ctx context.Context, adm *kadm.Client, missing, specs []TopicSpec, h
 			replication = int16(min(maxReplication, len(meta.Brokers)))
 		}
 		err := createTopic(ctx, adm, s, replication)
-		if s.Retention < 0 && (errors.Is(err, kerr.InvalidConfig) || errors.Is(err, kerr.PolicyViolation) ||
-			errors.Is(err, kerr.InvalidRequest)) { // some services have a maximum retention
+		if s.Retention == Forever && mayRefuseSetting(err) { // some services have a maximum retention
 			s.Retention = 0
 			err = createTopic(ctx, adm, s, replication)
 		}
@@ -265,7 +264,7 @@ func createTopic(ctx context.Context, adm *kadm.Client, s TopicSpec, replication
 	return err
 }
 
-// mayRefuseSetting reports whether an error from creating a topic may be about one of the managedSettings.
+// mayRefuseSetting reports whether an error from creating a topic may be about one of its settings.
 func mayRefuseSetting(err error) bool {
 	if err == nil {
 		return false
@@ -319,7 +318,7 @@ func (s TopicSpec) Configs(replication int16) map[string]*string {
 	if replication >= maxReplication { // what is acknowledged survives the loss of any broker; Kafka's default of 1 doesn't promise that
 		c[minInSync] = value("2")
 	}
-	if s.Retention < 0 { // see Forever
+	if s.Retention == Forever {
 		c["retention.ms"], c["retention.bytes"] = value("-1"), value("-1")
 	}
 	if s.Retention > 0 {

@@ -9,7 +9,6 @@ import (
 	"log/slog"
 	"path"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -200,13 +199,10 @@ func (c *Cluster) prepare(ctx context.Context, from *Origin) error {
 	}
 	var names, groups []string
 	var specs []client.TopicSpec
-	topics := slices.Clone(from.Topics)
-	for i := range topics {
-		if topics[i].Name == c.Config.Names().In(topology.DeadLetters) { // they keep their dates, however old
-			topics[i].RetentionMs, topics[i].RetentionBytes = -1, -1
+	for _, t := range from.Topics {
+		if t.Name == c.Config.Names().In(topology.DeadLetters) { // they keep their dates, however old
+			t.RetentionMs, t.RetentionBytes = client.Forever.Milliseconds(), 0
 		}
-	}
-	for _, t := range topics {
 		if group, isTable := groupOf(t.Name); isTable {
 			groups = append(groups, group)
 		}
@@ -243,23 +239,7 @@ func (c *Cluster) prepare(ctx context.Context, from *Origin) error {
 	if err := c.delete(ctx, found...); err != nil {
 		return err
 	}
-	if err := client.EnsureTopics(ctx, c.Admin, specs); err != nil {
-		return err
-	}
-	for _, t := range topics {
-		if t.RetentionMs >= 0 || !strings.Contains(string(t.Cleanup), string(client.Delete)) {
-			continue
-		}
-		unlimited := []kadm.AlterConfig{{Name: "retention.ms", Value: new("-1")}} // TopicSpec can't express this
-		altered, err := c.Admin.AlterTopicConfigs(ctx, unlimited, t.Name)
-		if err == nil {
-			err = altered[0].Err
-		}
-		if err != nil {
-			return fmt.Errorf("set the retention of topic %s: %w", t.Name, err)
-		}
-	}
-	return nil
+	return client.EnsureTopics(ctx, c.Admin, specs)
 }
 
 // delete deletes topics, and waits until they are gone.
