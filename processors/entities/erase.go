@@ -134,7 +134,7 @@ func mayHoldCustomerIDs(plan *rule.Plan, series uint32) bool {
 // isPersonal reports whether a series may contain personal data.
 func isPersonal(plan *rule.Plan, series uint32) bool {
 	field, known := valueOf(plan, series)
-	return !known || rule.ReadsPersonal(field, false) || event.PrivacyOf(field) == event.FreeText
+	return !known || rule.ReadsPersonal(field, false) || rule.ReadsFreeText(field)
 }
 
 // EachObservation calls fn for each event that a row stores individually. Erasure uses it to find out who used a card

@@ -26,7 +26,8 @@ func TestEveryStringOfAnEventIsAFieldWithAPrivacy(t *testing.T) {
 func TestRemovePersonalLeavesOnlyKeptFieldsAndCodes(t *testing.T) {
 	ev, _ := eventtest.Filled()
 	ev.CustomerCreatedAt = 1
-	ev.Coupon, ev.CancelReason, ev.DeclineCode, ev.DeclineNetworkCode = "ann@example.com", "Ann rang", "Ann's card", "43"
+	ev.Coupon, ev.CancelReason = "ann@example.com", "Ann rang"
+	ev.DeclineCode, ev.DeclineNetworkCode = "Ann's card", "43"
 	ev.RemovePersonal()
 	if ev.Coupon != event.AnyText || ev.DeclineNetworkCode != "43" || ev.CustomerCreatedAt != 0 {
 		t.Errorf("the event is now %+v", ev)

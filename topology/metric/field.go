@@ -310,7 +310,7 @@ func parseCondition(text string) (condition, error) {
 		if plain != "" && plain != None && plain != Other {
 			constant, err := event.ParseConstant(eventField(name), plain)
 			if event.IsFreeText(name, constant) {
-				err = fmt.Errorf("%q is free text, which metrics count as %s; send a code instead", plain, event.AnyText)
+				err = fmt.Errorf("%q is free text, which counts as %s; send a code instead", plain, event.AnyText)
 			}
 			if err != nil {
 				c.never = cmp.Or(c.never, fmt.Errorf("condition %q: %w", text, err))

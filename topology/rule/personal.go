@@ -61,6 +61,13 @@ func ShowsFreeText(expression, value string) bool {
 	return slices.ContainsFunc(valueNames(expression), func(name string) bool { return event.IsFreeText(name, value) })
 }
 
+// ReadsFreeText reports whether the value of an expression or feature can come from a field that may hold free text.
+func ReadsFreeText(expression string) bool {
+	return slices.ContainsFunc(valueNames(expression), func(name string) bool {
+		return event.PrivacyOf(name) == event.FreeText
+	})
+}
+
 // valueNames returns the fields and features that the value of an expression can come from.
 func valueNames(expression string) []string {
 	if countingFeature.MatchString(expression) {

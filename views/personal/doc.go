@@ -1,4 +1,4 @@
-// Package personal masks personal data for roles that may not see it. Package event decides which fields hold such data.
+// Package personal masks personal data for roles that may not see it. Package event decides which fields have it.
 // A mask is the deterministically encrypted value, so users can still distinguish customers and follow links.
 // Package api applies masks to responses and live push, and package prom applies them to labels.
 //
