@@ -121,7 +121,8 @@ func observedValues(parts []*table.Finding, showingOf func(comparison) showing) 
 		for _, p := range f.Predicates {
 			s := showingOf(comparison{p.Text, p.Feature, p.Operator})
 			v := assessment.Value{Condition: p.Text, Observed: p.Observed, Threshold: p.Threshold, Model: s.model}
-			if s.isShown && !slices.Contains(values, v) {
+			isFreeText := s.readsFreeText && rule.ShowsFreeText(p.Text+" "+p.Feature, p.Observed)
+			if s.isShown && !isFreeText && !slices.Contains(values, v) {
 				values = append(values, v)
 			}
 		}
@@ -136,6 +137,8 @@ type comparison struct{ text, feature, operator string }
 type showing struct {
 	isShown bool
 	model   string
+
+	readsFreeText bool // then it is shown only if the observed value is a code
 }
 
 func showingOf(c comparison) showing {
@@ -143,7 +146,8 @@ func showingOf(c comparison) showing {
 	isPersonal := rule.ReadsPersonal(cmp.Or(c.feature, c.text), isNumber) ||
 		!isNumber && c.operator != "" && rule.ReadsPersonal(c.text, false)
 	isDefinition := c.operator == "" && c.text == c.feature
-	return showing{!isPersonal && !isDefinition, rule.DrivenModel(c.feature)}
+	return showing{!isPersonal && !isDefinition, rule.DrivenModel(c.feature),
+		!isNumber && rule.ReadsFreeText(c.text+" "+c.feature)}
 }
 
 const maxShowings = 1024

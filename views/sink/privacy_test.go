@@ -113,6 +113,17 @@ func TestRowsContainOnlyDocumentedFields(t *testing.T) {
 	}
 }
 
+func TestErasureRemovesFreeTextButKeepsCodes(t *testing.T) {
+	written := time.Now()
+	for coupon, want := range map[string]string{"SAVE10": "SAVE10", "Goodwill for Ann Smith": event.AnyText} {
+		row := OrderRow("o-1", &table.Order{CustomerId: "c-7", Coupon: coupon}, written)
+		erased(t, written, "customer:c-7").Anonymize(Orders, row)
+		if got := row[Orders.Index("coupon")]; got != want {
+			t.Errorf("the coupon %q becomes %q, want %q", coupon, got, want)
+		}
+	}
+}
+
 func TestErasureInOtherEntitiesRows(t *testing.T) {
 	at := time.Now()
 	e := erased(t, at, "customer:ann@example.com", "customer:7")
