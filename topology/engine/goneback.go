@@ -11,8 +11,8 @@ import (
 	"weir/topology/client"
 )
 
-// If an input loses its end, the client goes back to where the logs differ. If Kafka can't say where that is, the client
-// goes back to the start of the log, and delivers records that the rows already include.
+// If an input loses its end, the client goes back to where the logs differ. If Kafka can't say where that is, the
+// client goes back to the start of the log, and delivers records that the rows already include.
 
 // noteDataLoss remembers where the client continues after a fetch error, if that is about lost records.
 func (g *generation) noteDataLoss(e kgo.FetchError) {

@@ -73,7 +73,8 @@ func TestRunningGroupsCountEachRecordOnceAfterARestoreOfKafka(t *testing.T) {
 	send := func(n int) {
 		cl := newClient(t, c.brokers)
 		for range n {
-			k.Must(cl.ProduceSync(t.Context(), &kgo.Record{Topic: c.in(), Key: []byte("k"), Value: []byte("x")}).FirstErr())
+			r := &kgo.Record{Topic: c.in(), Key: []byte("k"), Value: []byte("x")}
+			k.Must(cl.ProduceSync(t.Context(), r).FirstErr())
 		}
 	}
 	expect := func(n uint64) {

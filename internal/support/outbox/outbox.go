@@ -1,5 +1,6 @@
-// Package outbox keeps records on disk while Kafka doesn't take them, and sends them when it does, also after a restart.
-// It is for writers that can't wait for Kafka. While Kafka is well, nothing touches the disk. A record may arrive twice.
+// Package outbox keeps records on disk while Kafka doesn't take them, and sends them when it does, also after a
+// restart. It is for writers that can't wait for Kafka. While Kafka is well, nothing touches the disk. A record may
+// arrive twice.
 package outbox
 
 import (

@@ -65,7 +65,8 @@ func (s *shop) expect(when string, wantFiles int, wantResent int64) {
 	synctest.Wait()
 	files, _ := os.ReadDir(s.dir)
 	if resent := s.kafka.PartitionInfo("orders", 0).HighWatermark; len(files) != wantFiles || resent != wantResent {
-		s.Errorf("%s: %d files and %d records sent again, want %d and %d", when, len(files), resent, wantFiles, wantResent)
+		s.Errorf("%s: %d files and %d records sent again, want %d and %d",
+			when, len(files), resent, wantFiles, wantResent)
 	}
 }
 
