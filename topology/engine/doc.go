@@ -14,6 +14,7 @@
 //	runtime.go         Config, Spec and Runtime, which runs a group and restarts it after failures
 //	group.go           generation: the lifetime of the group's client, and the main loop
 //	poll.go            polling, dispatching records, and the barrier
+//	goneback.go        notices when the client goes back in an input, so that nothing counts twice
 //	batch.go           Runtime.Input: passes a whole poll through goka as one message
 //	runs.go            groups a poll's records by key
 //	await.go           pauses partitions whose records can't be processed yet

@@ -52,8 +52,8 @@ func TestListOrders(t *testing.T) {
 		g.orders.rows[fmt.Sprint("o-", i)] = &table.Order{Created: true, CreatedAtMs: noon.Add(-age).UnixMilli(),
 			CustomerId: fmt.Sprint("=c", i), Currency: "EUR", TotalMinor: 1999}
 	}
-	g.orders.rows["o-0"].Entries = []*table.Entry{{Type: uint32(event.PaymentFailed), Counted: true, Source: "card",
-		Reason: "a,b", AtMs: noon.Add(-50 * time.Second).UnixMilli()},
+	g.orders.rows["o-0"].Entries = []*table.Entry{{Type: uint32(event.PaymentFailed), Counted: true, Source: "a,b",
+		Reason: "Card of Ann Smith", AtMs: noon.Add(-50 * time.Second).UnixMilli()},
 		{Type: uint32(event.OrderCreated), Currency: "EUR", AmountMinor: 1999}}
 	g.orders.progress.Watermark = event.UnixMilli(noon.UnixMilli())
 	for params, want := range map[string]string{
@@ -63,8 +63,10 @@ func TestListOrders(t *testing.T) {
 		"from=now-10s&metric=payment_success_rate":       "1: o-0", // the figure starts with the whole minute too
 		"to=2026-01-01T11:59:01Z&metric=payments_failed": "1: o-0",
 		"to=2026-01-01T11:59:00Z&metric=payments_failed": "0:",
-		"where=decline_code:a%252Cb&state=unpaid":        "1: o-0",
-		"q=-1": "1: o-1",
+		"where=method:a%252Cb&state=unpaid":              "1: o-0",
+		"where=decline_code:(text)":                      "1: o-0",
+		"where=decline_code:Card+of+Ann+Smith":           "0:",
+		"q=-1":                                           "1: o-1",
 
 		// It has been 2 January in Auckland for an hour.
 		"from=now/1d":                                              "3: o-2 o-1 o-0",

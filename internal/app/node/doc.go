@@ -7,6 +7,7 @@
 //	beside.go         instances that join weir up
 //	clickhouse.go     the sink for ClickHouse, alone or within weir up
 //	demo.go           the demo shop of weir up
+//	generator.go      decides whether a folder gets invented orders, and generates them
 //	n.parts.go          the parts that these commands share
 //	settings.go       the settings from the dashboard
 //	access.go         API tokens, the audit log, and the link for the first admin

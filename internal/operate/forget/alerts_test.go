@@ -50,7 +50,8 @@ func TestKafkaLosesOnlyTheAlertsThatEveryGroupHasRead(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	j := &job{eraser: e, request: &erasure.Request{Customer: "c-7", Stand: "NAME"}, out: new(Receipt)}
+	j := &job{eraser: e, request: &erasure.Request{Customer: "c-7", Stand: "NAME"}, options: Options{TrimAlerts: true},
+		out: new(Receipt)}
 	if err := j.published(t.Context(), topic); err != nil {
 		t.Fatal(err)
 	}

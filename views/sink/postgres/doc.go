@@ -7,6 +7,7 @@
 //	sink.go       the main loop: connections, retries and health
 //	database.go   connects, and creates and migrates the tables
 //	session.go    the lock, and the checks of pooler, encoding and timeouts that it relies on
+//	verify.go     verifies the certificate of a database on another machine
 //	positions.go  Kafka offsets stored in the database
 //	writer.go     keeps a restored copy of weir away from its original's schema
 //	follow.go     consumes the tables' topics
