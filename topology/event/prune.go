@@ -3,6 +3,7 @@ package event
 import (
 	"bytes"
 	"reflect"
+	"slices"
 
 	"weir/topology/event/envelope"
 	"weir/topology/event/jsonscan"
@@ -36,6 +37,10 @@ func (p *Parser) Pruned(record []byte) []byte {
 	return pruned
 }
 
+// nestedOrders are the members in which a provider's payment brings an order along. No parser reads them, but the group
+// aliases does.
+var nestedOrders = []string{"own_order", "own_change", "named_order"}
+
 // appendPruned appends a valid JSON value, with only the members for which its node has a child.
 func appendPruned(dst, value []byte, n *node) []byte {
 	switch {
@@ -58,7 +63,8 @@ func appendPrunedObject(dst, object []byte, n *node) []byte {
 		if child == nil && (string(plain) == "units" || string(plain) == "nanos") {
 			child = n.amount
 		}
-		if child == nil {
+		isForAliases := slices.Contains(nestedOrders, string(plain))
+		if child == nil && !isForAliases {
 			return
 		}
 
@@ -66,7 +72,11 @@ func appendPrunedObject(dst, object []byte, n *node) []byte {
 			dst = append(dst, ',')
 		}
 		dst = append(append(append(dst, '"'), name...), '"', ':')
-		dst = appendPruned(dst, value, child)
+		if isForAliases {
+			dst = append(dst, value...)
+		} else {
+			dst = appendPruned(dst, value, child)
+		}
 	})
 	return append(dst, '}')
 }
