@@ -15,7 +15,9 @@ import (
 func TestCasesOutliveAKilledServer(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
-	settings := fmt.Sprintf("rules: {file: %q}\nlog: {level: debug}", writeFile(t, "rules.yaml", caseRules))
+	// Without a currency, weir infers one from the metrics, and rightly discards the cases that it stored before that.
+	settings := fmt.Sprintf("rules: {file: %q}\nlog: {level: debug}\nshop: {currency: EUR}",
+		writeFile(t, "rules.yaml", caseRules))
 	folder := filepath.Join(t.TempDir(), "shop")
 	stored := filepath.Join(folder, "views", "cases")
 	up := startUp(t, settings, "--data", folder, "--partitions", "2")
