@@ -18,6 +18,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"weir/internal/dev/testkit/kafkatest"
 	"weir/internal/dev/testkit/tier"
 	"weir/topology/access"
 	"weir/views/live"
@@ -40,8 +41,8 @@ func inOwnNetwork(t *testing.T) bool {
 		return true
 	}
 
-	if out, err := exec.Command("unshare", "-rn", "ip", "link").CombinedOutput(); err != nil && os.Getenv("CI") == "" {
-		t.Skipf("needs unshare, ip and the right to create a network namespace: %v: %s", err, out)
+	if out, err := exec.Command("unshare", "-rn", "sh", "-c", "ip link && kcat -V").CombinedOutput(); err != nil {
+		kafkatest.SkipLoudly(t, fmt.Sprintf("needs unshare, ip, kcat and the right to create a network namespace: %s", out))
 	}
 	name, err := binary()
 	if err != nil {
@@ -165,6 +166,19 @@ func TestEveryOpenListenerNeedsACredential(t *testing.T) {
 	instance.wantStatus(http.StatusUnauthorized, "", http.MethodGet, "/metrics", "")
 	instance.wantStatus(http.StatusUnauthorized, "", http.MethodGet, "/debug/pprof/heap", "")
 	instance.wantStatus(http.StatusForbidden, viewer, http.MethodGet, "/debug/pprof/heap", "")
+
+	secret, err := os.ReadFile(password)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, mechanism := range []string{"SCRAM-SHA-256", "SCRAM-SHA-512"} { // librdkafka is stricter than weir's client
+		kcat := exec.CommandContext(t.Context(), "kcat", "-L", "-b", kafka, "-X", "security.protocol=SASL_PLAINTEXT",
+			"-X", "sasl.mechanism="+mechanism, "-X", "sasl.username=weir-up",
+			"-X", "sasl.password="+strings.TrimSpace(string(secret)))
+		if out, err := kcat.CombinedOutput(); err != nil || !strings.Contains(string(out), `topic "orders"`) {
+			t.Errorf("kcat with %s: %v: %.600s", mechanism, err, out)
+		}
+	}
 
 	soon, cancel := context.WithTimeout(t.Context(), 2*time.Second)
 	defer cancel()

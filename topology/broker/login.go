@@ -65,6 +65,16 @@ type login struct {
 	conversation *scram.ServerConversation // nil before the handshake
 }
 
+// offerEveryHandshake lists version 0 of the handshake, as Kafka does. librdkafka uses version 1, but takes a broker
+// without version 0 for one that has no SASL.
+func offerEveryHandshake(resp *kmsg.ApiVersionsResponse) {
+	for i, key := range resp.ApiKeys {
+		if key.ApiKey == kmsg.SASLHandshake.Int16() {
+			resp.ApiKeys[i].MinVersion = 0
+		}
+	}
+}
+
 // answerLogin responds to a request of a client that hasn't logged in. An error closes the connection.
 func (c *guarded) answerLogin(req kmsg.Request, header []byte) error {
 	resp, failure := c.stepLogin(req)

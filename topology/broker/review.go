@@ -38,7 +38,11 @@ func (a amendment) apply(frame []byte) ([]byte, error) {
 		return frame, nil
 	}
 	r := kbin.Reader{Src: frame[8:]} // after the size and the correlation id
-	if a.response.IsFlexible() {
+	if a.response.Key() == kmsg.ApiVersions.Int16() { // its header never has tags
+		if code := r; code.Int16() != 0 {
+			return frame, nil // a refusal may have another version than the request
+		}
+	} else if a.response.IsFlexible() {
 		kmsg.SkipTags(&r)
 	}
 	if err := a.response.ReadFrom(r.Src); err != nil {
@@ -65,6 +69,10 @@ func (g *gate) review(req kmsg.Request) amendment {
 	switch r := req.(type) {
 	case *kmsg.ProduceRequest:
 		return g.reviewProduce(r)
+	case *kmsg.ApiVersionsRequest:
+		if g.logins != nil {
+			return editing(r, offerEveryHandshake)
+		}
 	case *kmsg.CreateTopicsRequest:
 		return reviewCreateTopics(r)
 	case *kmsg.MetadataRequest:

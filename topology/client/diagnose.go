@@ -212,7 +212,8 @@ func knock(cfg Config, broker string, e *Error) bool {
 		}
 	case cfg.SASL.Mechanism == "":
 		e.Cause = "the broker closed the connection without responding, so it probably requires SASL"
-		e.Remedy = "set sasl.mechanism, sasl.username and sasl.password_file, or use a listener without SASL"
+		e.Remedy = "set sasl.mechanism, sasl.username and sasl.password_file, or use a listener without SASL; " +
+			"for the broker of weir up, set WEIR_DATA_DIR to its data folder"
 	case cfg.SASL.Mechanism == AWSMSKIAM:
 		e.Cause = "the broker closed the connection during the IAM login"
 		e.Remedy = "check that the port is the cluster's IAM listener (9098, or 9198 for public access)"
