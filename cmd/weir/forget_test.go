@@ -371,6 +371,37 @@ func TestGuestOrdersAndTheirAlertsAreErasedWithTheAccount(t *testing.T) {
 	up.neverFailed()
 }
 
+func TestAnErasureReachesHeadersAndInvalidRecordsWithOnlyAnAddress(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	up := startUp(t, "", "--partitions", "1")
+	kafka := dial(t, up.kafka)
+	for id, fields := range map[string]string{
+		"account":  `"customer_id":"c-7","email":"greta.holm@example.net","currency":"EUR"`,
+		"guest":    `"email":"greta.holm@example.net","currency":"EUR"`,
+		"stranger": `"email":"other@example.net","currency":"EUR"`,
+		"invalid":  `"email":"greta.holm@example.net","currency":"EURO","name":"greta"`,
+		"misnamed": `"e_mail":"greta.holm@example.net","currency":"EURO"`,
+	} {
+		sender := map[bool]string{true: "somebody-else", false: "greta"}[id == "stranger"]
+		record := &kgo.Record{Topic: "orders", Key: []byte(id), Headers: []kgo.RecordHeader{{Key: "who", Value: []byte(sender)}},
+			Value: fmt.Appendf(nil, `{"id":%q,"type":"order.created","time":%d,"order_id":%[1]q,"total":"13.00",%[3]s}`,
+				id, time.Now().UnixMilli(), fields)}
+		if err := kafka.ProduceSync(t.Context(), record).FirstErr(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	up.awaitAnswer("", "/v1/dead-letters", `"total":2\b`)
+
+	mustSucceed(t, "forget", "customer", "c-7", "--brokers", up.kafka)
+	if places := findInTopics(t, kafka, "greta"); len(places) > 0 {
+		t.Errorf("the customer is still in %s", strings.Join(places, "\n"))
+	}
+	if len(findInTopics(t, kafka, "somebody-else")) == 0 {
+		t.Error("another customer's header was erased too")
+	}
+}
+
 func TestErasedPaymentLosesItsCardAndStillFindsItsOrder(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()

@@ -43,6 +43,16 @@ func (s *Search) IsIn(data []byte) bool { return s.matchingForm(asText(data), fa
 // match isn't enough to delete a record: another customer may live in the same town, for example.
 func (s *Search) MayBeIn(data []byte) bool { return s.matchingForm(asText(data), true) != nil }
 
+// Owns reports whether a record that weir can't read is the customer's: it has their id, one of their cards or devices,
+// one of their orders, or an email address that only they have used.
+func (s *Search) Owns(key, value []byte) bool {
+	hasAddress := func(data []byte) bool {
+		text := string(unescaped(asText(data)))
+		return s.withoutAddresses(text) != text
+	}
+	return s.IsIn(key) || s.IsIn(value) || s.IsOfOrder(key, value) || hasAddress(key) || hasAddress(value)
+}
+
 // maxUnpacked is how much of a compressed record is searched.
 const maxUnpacked = 16 << 20
 

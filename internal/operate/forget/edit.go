@@ -21,7 +21,7 @@ type edit func(*kgo.Record) *kgo.Record
 func dropRecords(r *erasure.Request) edit {
 	search := r.Search()
 	return func(record *kgo.Record) *kgo.Record {
-		if search.IsIn(record.Key) || search.IsIn(record.Value) || search.IsOfOrder(record.Key, record.Value) {
+		if search.Owns(record.Key, record.Value) {
 			return nil
 		}
 		return record

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -261,9 +262,10 @@ func (s *sourceEraser) edit(parser *event.Parser) edit {
 	return func(record *kgo.Record) *kgo.Record {
 		key, value := record.Key, record.Value
 		if ev, err := parser.Parse(value, 0); err != nil {
-			if s.search.IsIn(key) || s.search.IsIn(value) || s.search.IsOfOrder(key, value) {
-				key, value = nil, []byte(erasedRecord)
+			if !s.search.Owns(key, value) {
+				return record
 			}
+			key, value = nil, []byte(erasedRecord)
 		} else if s.rename(ev) {
 			key, value = []byte(ev.Key()), ingest.Anonymize(cmp.Or(s.orderOf(ev), s.unstored), ev, value)
 		} else if o := s.orderOf(ev); o != nil {
@@ -271,12 +273,17 @@ func (s *sourceEraser) edit(parser *event.Parser) edit {
 			if string(key) == s.search.Customer || s.search.MayBeIn(key) || !ev.Type.HasOrder() {
 				key = []byte(ev.Key())
 			}
-		}
-		if bytes.Equal(key, record.Key) && bytes.Equal(value, record.Value) {
+		} else {
 			return record
 		}
-		isPersonal := func(h kgo.RecordHeader) bool { return s.search.MayBeIn(h.Value) }
-		return &kgo.Record{Offset: record.Offset, Key: bytes.Clone(key), Value: value,
-			Headers: slices.DeleteFunc(slices.Clone(record.Headers), isPersonal)}
+
+		// A producer's headers can hold anything, and weir's own format needs none of them.
+		headers := slices.DeleteFunc(slices.Clone(record.Headers), func(h kgo.RecordHeader) bool {
+			return !strings.HasPrefix(h.Key, "weir-") || s.search.MayBeIn(h.Value)
+		})
+		if bytes.Equal(key, record.Key) && bytes.Equal(value, record.Value) && len(headers) == len(record.Headers) {
+			return record
+		}
+		return &kgo.Record{Offset: record.Offset, Key: bytes.Clone(key), Value: value, Headers: headers}
 	}
 }
