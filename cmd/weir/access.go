@@ -215,7 +215,9 @@ func listTokens(ctx context.Context, a *app, _ []string) error {
 		for _, t := range all {
 			by, created := changedBy(t.By, &t.Created)
 			until := untilText(t.Expires)
-			if t.Expires != nil && t.Expires.Before(time.Now()) {
+			if t.Expires == nil { // "revoked" alone would read as the token's state
+				until = "no expiry"
+			} else if t.Expires.Before(time.Now()) {
 				until = "expired " + until
 			}
 			fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\n", t.ID, t.Name, t.Role, until, created, by)

@@ -18,7 +18,7 @@ func (l *Letter) withoutRecord() *Letter {
 		c.Replay.Why = refusedAgain
 	}
 
-	const hidden = "only admins can see the details, because they may quote the record"
+	const hidden = "invalid; only admins can see why, because that may quote the record"
 	switch c.Reason {
 	case event.ReasonExpired, event.ReasonRefused, event.ReasonNoOrder: // their details have only ids, times and limits
 	case event.ReasonPanic, event.ReasonWebhook, event.ReasonSchema, event.ReasonJSON: // theirs don't start with a field
