@@ -16,7 +16,7 @@ func TestCasesOutliveAKilledServer(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
 	// Without a currency, weir infers one from the metrics, and rightly discards the cases that it stored before that.
-	settings := fmt.Sprintf("rules: {file: %q}\nlog: {level: debug}\nshop: {currency: EUR}",
+	settings := fmt.Sprintf("rules: {file: %q}\nlog: {level: debug}\nenrich.base_currency: EUR",
 		writeFile(t, "rules.yaml", caseRules))
 	folder := filepath.Join(t.TempDir(), "shop")
 	stored := filepath.Join(folder, "views", "cases")

@@ -132,7 +132,8 @@ func TestEveryOpenListenerNeedsACredential(t *testing.T) {
 		return
 	}
 	data, kafka := filepath.Join(t.TempDir(), "data"), otherAddress+":9092"
-	up := start(t, "up", "", "up", "--generate", "0", "--data", data, "--listen", ":8080", "--kafka-listen", kafka)
+	shared := fmt.Sprintf("access: {secret_file: %q}\n", secretFile(t, strings.Repeat("0123", 16))) // for two servers
+	up := start(t, "up", shared, "up", "--generate", "0", "--data", data, "--listen", ":8080", "--kafka-listen", kafka)
 	password := up.says(`the user weir-up and the password in (\S+)`)
 	up.api = "http://" + otherAddress + ":8080"
 	up.ready()
@@ -149,7 +150,8 @@ func TestEveryOpenListenerNeedsACredential(t *testing.T) {
 	instance.api = "http://" + otherAddress + ":9100"
 	login := fmt.Sprintf("kafka: {brokers: [%q], sasl: {mechanism: SCRAM-SHA-512, username: weir-up, password_file: %q}}",
 		kafka, password)
-	serve := start(t, "serve", login+"\ntopics: {partitions: 1}", "serve", "--listen", "0.0.0.0:8081", "--data", t.TempDir())
+	serve := start(t, "serve", shared+login+"\ntopics: {partitions: 1}",
+		"serve", "--listen", "0.0.0.0:8081", "--data", t.TempDir())
 	serve.says("dashboard=")
 	serve.api = "http://" + otherAddress + ":8081"
 	serve.ready()

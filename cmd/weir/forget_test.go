@@ -397,8 +397,17 @@ func TestAnErasureReachesHeadersAndInvalidRecordsWithOnlyAnAddress(t *testing.T)
 	if places := findInTopics(t, kafka, "greta"); len(places) > 0 {
 		t.Errorf("the customer is still in %s", strings.Join(places, "\n"))
 	}
-	if len(findInTopics(t, kafka, "somebody-else")) == 0 {
-		t.Error("another customer's header was erased too")
+	var senders []string
+	for _, r := range readCommitted(t, kafka, "orders") {
+		if bytes.Contains(r.Value, []byte("greta")) {
+			t.Errorf("the source topic still has %s", r.Value)
+		}
+		for _, h := range r.Headers {
+			senders = append(senders, string(h.Value))
+		}
+	}
+	if !slices.Equal(senders, []string{"somebody-else"}) {
+		t.Errorf("the source topic has the headers %q, want only the other customer's", senders)
 	}
 }
 

@@ -38,7 +38,8 @@ func (a amendment) apply(frame []byte) ([]byte, error) {
 		return frame, nil
 	}
 	r := kbin.Reader{Src: frame[8:]} // after the size and the correlation id
-	if a.response.Key() == kmsg.ApiVersions.Int16() { // its header never has tags
+	if a.response.Key() == kmsg.ApiVersions.Int16() {
+		// Its header never has tags.
 		if code := r; code.Int16() != 0 {
 			return frame, nil // a refusal may have another version than the request
 		}
