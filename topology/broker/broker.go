@@ -201,7 +201,7 @@ func Start(cfg Config) (_ *Broker, err error) {
 	if ln.gate.unpacker, err = newUnpacker(); err != nil {
 		return nil, fmt.Errorf("broker: %w", err)
 	}
-	if ln.gate.logins, err = scramServers(cfg.Password); err != nil {
+	if ln.gate.logins, err = newVerifiers(cfg.Password); err != nil {
 		return nil, fmt.Errorf("broker: %w", err)
 	}
 	ln.open() // no client is served before the watch is on

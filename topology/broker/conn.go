@@ -15,7 +15,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
-	"github.com/xdg-go/scram"
 )
 
 // Limits for external connections. kfake allocates as much memory as a request's first four bytes claim, and crashes
@@ -42,7 +41,7 @@ type gate struct {
 	cluster      *kfake.Cluster
 	transactions *txnLog // nil without a data folder
 	unpacker     *unpacker
-	logins       map[string]*scram.Server // by mechanism; nil: clients need no login
+	logins       map[string]*verifier // by mechanism; nil: clients need no login
 
 	mu   sync.Mutex
 	last time.Time

@@ -19,7 +19,7 @@
 //   - a look at requests before kfake handles them (handlers.go), without keeping them in memory.
 //   - checks of other programs' requests (conn.go, decode.go, review.go, unpack.go), because kfake trusts its clients:
 //     a request that it doesn't expect can end the process, or keep it from starting again.
-//   - logins (login.go), for a port that other machines can reach.
+//   - logins (login.go, scram.go), for a port that other machines can reach.
 //   - other programs' transactions (txnlog.go, resume.go), which continue after a restart.
 //   - members that died while joining (members.go) leave their group; kfake alone would give them partitions for good.
 //   - Kafka's behaviour where kfake's differs: aborted records stay hidden (fetch.go), rebalances end (rebalance.go),

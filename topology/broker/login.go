@@ -1,7 +1,6 @@
 package broker
 
 import (
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"maps"
@@ -11,7 +10,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kbin"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
-	"github.com/xdg-go/scram"
 )
 
 // User is the name with which clients log in to a broker that has a password.
@@ -20,49 +18,16 @@ const User = "weir-up"
 const (
 	loginTimeout    = 10 * time.Second // from connecting to the end of the login
 	maxLoginRequest = 4 << 10
-	scramIterations = 4096 // Kafka's default
 )
-
-// mechanisms lacks PLAIN, because the broker has no TLS. SCRAM never sends the password.
-var mechanisms = map[string]scram.HashGeneratorFcn{"SCRAM-SHA-256": scram.SHA256, "SCRAM-SHA-512": scram.SHA512}
 
 var errNoLogin = errors.New("the client didn't log in; give it SASL with SCRAM-SHA-256, the user " + User +
 	" and the password that weir up names at its start")
-
-// scramServers returns a verifier of the password for each mechanism, or nil if there is no password.
-func scramServers(password string) (map[string]*scram.Server, error) {
-	if password == "" {
-		return nil, nil
-	}
-
-	servers := map[string]*scram.Server{}
-	for name, hash := range mechanisms {
-		client, err := hash.NewClient(User, password, "")
-		if err != nil {
-			return nil, errors.New("the password has characters that SCRAM doesn't allow; use letters and digits")
-		}
-		stored, err := client.GetStoredCredentialsWithError(scram.KeyFactors{Salt: rand.Text(), Iters: scramIterations})
-		if err != nil {
-			return nil, err
-		}
-		servers[name], err = hash.NewServer(func(user string) (scram.StoredCredentials, error) {
-			if user != User {
-				return scram.StoredCredentials{}, errors.New("unknown user")
-			}
-			return stored, nil
-		})
-		if err != nil {
-			return nil, err
-		}
-	}
-	return servers, nil
-}
 
 // login is the state of a connection that has yet to prove the password. kfake's own SASL would apply to this process's
 // clients too, and would store the credentials with the data, so the gate handles logins itself.
 type login struct {
 	deadline     time.Time
-	conversation *scram.ServerConversation // nil before the handshake
+	conversation *conversation // nil before the handshake
 }
 
 // offerEveryHandshake lists version 0 of the handshake, as Kafka does. librdkafka uses version 1, but takes a broker
@@ -100,28 +65,26 @@ func (c *guarded) stepLogin(req kmsg.Request) (kmsg.Response, error) {
 	case *kmsg.SASLHandshakeRequest:
 		resp := req.ResponseKind().(*kmsg.SASLHandshakeResponse)
 		resp.SupportedMechanisms = slices.Sorted(maps.Keys(mechanisms))
-		server := c.gate.logins[req.Mechanism]
-		if server == nil || req.Version == 0 { // after version 0, a client would send its messages without headers
+		verifier := c.gate.logins[req.Mechanism]
+		if verifier == nil || req.Version == 0 { // after version 0, a client would send its messages without headers
 			resp.ErrorCode = kerr.UnsupportedSaslMechanism.Code
 			return resp, fmt.Errorf("unsupported login %.40q; use SCRAM-SHA-256 or SCRAM-SHA-512", req.Mechanism)
 		}
-		c.login.conversation = server.NewConversation()
+		c.login.conversation = &conversation{verifier: verifier}
 		return resp, nil
 
 	case *kmsg.SASLAuthenticateRequest:
-		conversation := c.login.conversation
-		if conversation == nil {
+		if c.login.conversation == nil {
 			return nil, errNoLogin
 		}
 		resp := req.ResponseKind().(*kmsg.SASLAuthenticateResponse)
-		reply, err := conversation.Step(string(req.SASLAuthBytes))
+		reply, isProven, err := c.login.conversation.step(string(req.SASLAuthBytes))
 		if err != nil {
-			const wrong = "wrong user or password"
-			resp.ErrorCode, resp.ErrorMessage = kerr.SaslAuthenticationFailed.Code, new(wrong)
-			return resp, errors.New(wrong)
+			resp.ErrorCode, resp.ErrorMessage = kerr.SaslAuthenticationFailed.Code, new(err.Error())
+			return resp, err
 		}
 		resp.SASLAuthBytes = []byte(reply)
-		if conversation.Valid() {
+		if isProven {
 			c.login = nil
 		}
 		return resp, nil

@@ -2,6 +2,7 @@ package broker
 
 import (
 	"context"
+	"encoding/base64"
 	"errors"
 	"strings"
 	"testing"
@@ -13,6 +14,28 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 )
+
+func TestARecordedLoginCannotBeReplayed(t *testing.T) {
+	v := must(newVerifiers("correct-horse"))(t)["SCRAM-SHA-256"]
+	const first = "n,,n=" + User + ",r=mine"
+	honest, eavesdropper := &conversation{verifier: v}, &conversation{verifier: v}
+	for _, c := range []*conversation{honest, eavesdropper} {
+		if _, isProven, err := c.step(first); err != nil || isProven {
+			t.Fatalf("after the first message: %t, %v", isProven, err)
+		}
+	}
+
+	signed := "c=biws,r=mine" + honest.nonce // as librdkafka 2.0 sends it
+	proof := ",p=" + base64.StdEncoding.EncodeToString(v.proof(honest.transcript+","+signed))
+	if _, isProven, err := honest.step(signed + proof); !isProven {
+		t.Errorf("the honest client is refused: %v", err)
+	}
+	for _, final := range []string{signed + proof, "c=biws,r=" + eavesdropper.nonce + proof} {
+		if _, isProven, _ := eavesdropper.step(final); isProven {
+			t.Errorf("the recorded proof works again in %s", final)
+		}
+	}
+}
 
 func TestOnlyClientsWithThePasswordAreServed(t *testing.T) {
 	const password = "correct-horse"
