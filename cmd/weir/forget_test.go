@@ -384,7 +384,8 @@ func TestAnErasureReachesHeadersAndInvalidRecordsWithOnlyAnAddress(t *testing.T)
 		"misnamed": `"e_mail":"greta.holm@example.net","currency":"EURO"`,
 	} {
 		sender := map[bool]string{true: "somebody-else", false: "greta"}[id == "stranger"]
-		record := &kgo.Record{Topic: "orders", Key: []byte(id), Headers: []kgo.RecordHeader{{Key: "who", Value: []byte(sender)}},
+		record := &kgo.Record{Topic: "orders", Key: []byte(id),
+			Headers: []kgo.RecordHeader{{Key: "who", Value: []byte(sender)}},
 			Value: fmt.Appendf(nil, `{"id":%q,"type":"order.created","time":%d,"order_id":%[1]q,"total":"13.00",%[3]s}`,
 				id, time.Now().UnixMilli(), fields)}
 		if err := kafka.ProduceSync(t.Context(), record).FirstErr(); err != nil {

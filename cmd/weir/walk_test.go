@@ -562,8 +562,8 @@ func (r *running) checkBodyLimits() {
 		}
 	}
 	for size, want := range map[int]int{970 << 10: http.StatusOK, 980 << 10: http.StatusUnprocessableEntity} {
-		event := fmt.Sprintf(`{"id":"large","type":"order.created","time":%d,"order_id":"o-9"%s}`,
-			time.Now().Unix(), strings.Repeat(" ", size))
+		event := fmt.Sprintf(`{"id":"large","type":"order.created","time":%d,"order_id":"o-9","pad":%q}`,
+			time.Now().Unix(), strings.Repeat("x", size))
 		if got := r.request("", http.MethodPost, "/v1/events", event); got.status != want {
 			r.t.Errorf("an event of %d bytes: %.600s", size, got)
 		}

@@ -55,8 +55,9 @@ func hasAdmin(book *tokens.Book) bool {
 	return slices.ContainsFunc(book.List(), func(t access.Token) bool { return t.Role == access.Admin })
 }
 
-// operatorTokens returns the tokens that process.listen accepts besides those in process.tokens_file, or nil if it needs
-// none. As on a view server, it needs one with sign-in, and on an open address unless sign-in was turned off on purpose.
+// operatorTokens returns the tokens that process.listen accepts besides those in process.tokens_file, or nil if it
+// needs none. As on a view server, it needs one with sign-in, and on an open address unless sign-in was turned off on
+// purpose.
 func (n *Node) operatorTokens() *access.Tokens {
 	switch {
 	case n.Process.TokensFile != "":

@@ -29,8 +29,8 @@ type protections struct {
 	Config     string        `json:"config,omitempty"` // the configuration file
 }
 
-// keepProtections requires sign-in on an address that other machines can reach, and keeps what protected the data folder
-// at its last start. The user can turn either off on purpose.
+// keepProtections requires sign-in on an address that other machines can reach, and keeps what protected the data
+// folder at its last start. The user can turn either off on purpose.
 func (n *Node) keepProtections(ctx context.Context) error {
 	file := filepath.Join(n.DataDir, protectionsFile)
 	var was protections

@@ -151,8 +151,7 @@ func (g *Ingest) take(r *http.Request, memory *semaphore.Weighted, sources *Sour
 			continue
 		}
 		value := s.records[at].Value
-		cause := &event.Malformed{Reason: event.ReasonTooLarge,
-			Detail: fmt.Sprintf("a record of %d bytes exceeds Kafka's size limit", len(value))}
+		cause := tooLargeError(value)
 		s.refuse(s.indexes[at], value, cause)
 		if !isImport(r) {
 			letters = append(letters, g.letterOf(sources, value, cause))
@@ -176,8 +175,15 @@ type routed struct {
 	repeatable []repeatable
 }
 
-// route chooses the topic for each event. Apart from card numbers, each record is the same as if the shop had
-// written it to Kafka directly.
+// maxEventBytes is Kafka's default limit. It applies to an event as it was sent, so that the sender can predict it.
+const maxEventBytes = 1_000_000
+
+func tooLargeError(record []byte) error {
+	return &event.Malformed{Reason: event.ReasonTooLarge,
+		Detail: fmt.Sprintf("a record of %d bytes exceeds Kafka's size limit", len(record))}
+}
+
+// route chooses the topic for each event. See Stored for how a record differs from what the shop has sent.
 func (s *Sources) route(records []jsonfile.Record, now event.UnixMilli) *routed {
 	out := &routed{all: len(records), refused: map[int]bodies.RefusedEvent{}, causes: map[int]error{}}
 	var e event.Event
@@ -185,6 +191,9 @@ func (s *Sources) route(records []jsonfile.Record, now event.UnixMilli) *routed 
 		var topic string
 		var by *configs.Input
 		cause := record.Err
+		if cause == nil && len(record.Data) > maxEventBytes && s.Invalid == "" {
+			cause = tooLargeError(record.Data)
+		}
 		if cause == nil {
 			topic, by, cause = s.Place(&e, record.Data, now)
 		}

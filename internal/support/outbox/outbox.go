@@ -76,7 +76,7 @@ func (o *Outbox) Track(r *kgo.Record) (answered func(error), err error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if n := len(o.batches); n > 0 && o.batches[n-1].unsaved != nil {
-		return nil, fmt.Errorf("Kafka is unavailable, and they can't wait on disk: %w", o.batches[n-1].unsaved)
+		return nil, fmt.Errorf("they can neither reach Kafka nor wait on disk: %w", o.batches[n-1].unsaved)
 	}
 
 	e := &entry{message: message{Topic: r.Topic, Key: r.Key, Value: r.Value}, answered: make(chan struct{})}
