@@ -16,6 +16,7 @@ import (
 	"weir/topology/table"
 	"weir/views/api"
 	"weir/views/coverage"
+	"weir/views/deadletter"
 	"weir/views/incidents"
 	"weir/views/live"
 	"weir/views/query"
@@ -38,6 +39,13 @@ func (noIncidents) List(incidents.Filter) (*incidents.IncidentList, error) {
 }
 
 func (noIncidents) Marks(_, _ time.Time) ([]incidents.Mark, error) { return []incidents.Mark{}, nil }
+
+// noLetters is a shop that has had no event refused. It only supports listing.
+type noLetters struct{ deadletter.DeadLetters }
+
+func (noLetters) List(context.Context, *deadletter.Filter, string, int) (*deadletter.Listing, error) {
+	return new(deadletter.Listing), nil
+}
 
 // site is the view server over tables in memory. It keeps its port while it is stopped, and ends connections unanswered.
 type site struct {
@@ -70,7 +78,7 @@ func serve(t *testing.T, db *querytest.Table, address string, more ...func(*api.
 		}
 		served := api.Deps{Catalogue: querytest.Catalogue(), Metrics: db, Orders: noOrders{db}, Version: "test",
 			Ready: func() (bool, string) { return true, "" }, Dashboard: root(), PanelBook: noPanels{}, Book: noPanels{},
-			Assessments: noAssessments{}, Incidents: noIncidents{},
+			Assessments: noAssessments{}, Incidents: noIncidents{}, Letters: noLetters{},
 			Coverage: &fixedCoverage{Providers: []coverage.ProviderHealth{}, Rules: []coverage.RuleCoverage{}}}
 		for _, f := range more {
 			f(&served, &pushed)
