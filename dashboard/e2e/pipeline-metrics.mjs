@@ -11,7 +11,7 @@ import { Shop, until } from './shop.mjs'
 const MINUTE = 60e3, DAY = 86400e3
 const TOKENS = { admin: 'a'.repeat(40), viewer: 'v'.repeat(40) }
 /** A shell would run parts of this, and a regular expression would misread it. */
-const COUPON = `it's $(echo x) \`y\` "a+b" \\`
+const COUPON = `it's$(echo x)\`y\` "a+b"\\` // with a fourth word, it would count as free text
 const today = Math.floor(Date.now() / DAY) * DAY
 const dateOf = daysAgo => new Date(today - daysAgo * DAY).toISOString().slice(0, 10)
 

@@ -70,6 +70,15 @@ func Shown(field, value string) string {
 	return value
 }
 
+// CheckFilter refuses a filter on free text. No label has such a value, so the answer would be a misleading zero.
+func CheckFilter(field, value string) error {
+	if value == None || value == Other || !event.IsFreeText(field, value) {
+		return nil
+	}
+	return fmt.Errorf("this %s is free text, and all of that counts as %s; filter by %[1]s:%[2]s, or send a code instead",
+		field, event.AnyText)
+}
+
 // Stored returns a label's value as rows have it, which is shortened if it is long.
 func Stored(value string) string { return labelValue(value) }
 

@@ -65,7 +65,7 @@ func TestListOrders(t *testing.T) {
 		"to=2026-01-01T11:59:00Z&metric=payments_failed": "0:",
 		"where=method:a%252Cb&state=unpaid":              "1: o-0",
 		"where=decline_code:(text)":                      "1: o-0",
-		"where=decline_code:Card+of+Ann+Smith":           "0:",
+		"where=decline_code:Card+of+Ann+Smith":           "422",
 		"q=-1":                                           "1: o-1",
 
 		// It has been 2 January in Auckland for an hour.
@@ -96,7 +96,8 @@ func TestListOrders(t *testing.T) {
 		t.Errorf("audit record: got %q, want %q", got, want)
 	}
 	csv := g.as(access.Viewer, http.MethodGet, "/v1/orders?q=o-0&format=csv", "").Body.String()
-	want := "o-0,2026-01-01T09:00:00Z,created,1999,EUR,2,'=c0,,,,card,\"a,b\",,true,false,false,approved,pending,,\n"
+	want := "o-0,2026-01-01T09:00:00Z,created,1999,EUR,2,'=c0,,,,\"a,b\",Card of Ann Smith," +
+		",true,false,false,approved,pending,,\n"
 	if !strings.HasSuffix(csv, want) {
 		t.Errorf("export: got %q, want the row %q", csv, want)
 	}

@@ -255,6 +255,9 @@ func parseWhere(list []string) (map[string][]string, error) {
 			if plain == "" {
 				plain = metric.None
 			}
+			if err := metric.CheckFilter(label, plain); err != nil {
+				return nil, wrong("where", "%v", err)
+			}
 			if count++; count > maxWhere {
 				return nil, wrong("where", "at most %d conditions are allowed", maxWhere)
 			}

@@ -53,6 +53,9 @@ func parseConditions(param string, texts []string) (where []facts.Condition, err
 			return nil, invalid(param, "%.64q contains an invalid percent escape; write %% as %%25", text)
 		}
 		value = cmp.Or(value, metric.None)
+		if err := metric.CheckFilter(field, value); err != nil && isEquality(operator) {
+			return nil, invalid(param, "%v", err)
+		}
 		i := slices.IndexFunc(where, func(c facts.Condition) bool { return c.Field == field && c.Operator == operator })
 		switch {
 		case i >= 0 && isEquality(operator):
