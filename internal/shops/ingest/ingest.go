@@ -183,7 +183,7 @@ func tooLargeError(record []byte) error {
 		Detail: fmt.Sprintf("a record of %d bytes exceeds Kafka's size limit", len(record))}
 }
 
-// route chooses the topic for each event. See Stored for how a record differs from what the shop has sent.
+// route chooses the topic for each event. Stored removes the private and unread parts before the event is written.
 func (s *Sources) route(records []jsonfile.Record, now event.UnixMilli) *routed {
 	out := &routed{all: len(records), refused: map[int]bodies.RefusedEvent{}, causes: map[int]error{}}
 	var e event.Event
