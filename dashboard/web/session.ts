@@ -50,9 +50,9 @@ export const session = signal<api.Session | null>(null)
 export const signedOut = () => !!session.value?.required && !session.value.signed_in
 
 const ROLES = ['', 'viewer', 'analyst', 'admin']
-/** Reports whether the user has the given role or a higher one. */
+/** Reports whether the user has the given role or a higher one. Nobody has a role until the session is known. */
 export const hasRole = (least = '') =>
-  !session.value?.required || ROLES.indexOf(session.value.role) >= ROLES.indexOf(least)
+  !session.value ? !least : !session.value.required || ROLES.indexOf(session.value.role) >= ROLES.indexOf(least)
 
 /**
  * Fetches the session. If the request fails, the previous session is kept. On a wall screen, this also makes the

@@ -8,7 +8,7 @@ import { h } from '../html.js'
 import { Icon } from '../icons.js'
 import { route } from '../router.js'
 import { plural } from '../say.js'
-import { hasRole, session } from '../session.js'
+import { hasRole } from '../session.js'
 import { shop } from '../shop.js'
 import { catalogue, fresh, openCases } from '../store.js'
 import { isDemoLoading } from './demo.js'
@@ -104,8 +104,7 @@ export function InboxLoader({ status }: { status: api.Status | null }) {
     if (list && !list.partial && !hidden.value.every(holds)) setHidden(hidden.value.filter(holds))
   }, [list])
 
-  const mayCount = !!session.value && hasRole('analyst') // until the session is known, every role passes
-  const letters = useLive(mayCount ? '/v1/dead-letters/count' : null).data as api.DeadLetterCount | null
+  const letters = useLive(hasRole('analyst') ? '/v1/dead-letters/count' : null).data as api.DeadLetterCount | null
   useLayoutEffect(() => void (deadLetters.value = letters?.waiting ?? 0), [letters])
   return null
 }
