@@ -149,11 +149,7 @@ func (c *connection) try() error {
 				report.add(s.Name, r, isFirst)
 			}
 		})
-		var doubts []string
-		if trial.Grouped > 0 {
-			doubts = []string{replay.MayBeThousands(trial.Grouped)}
-		}
-		if err := report.finish(&trial, doubts); err != nil {
+		if err := report.finish(&trial, nil); err != nil {
 			return err
 		}
 		fmt.Fprintln(c.out)

@@ -83,9 +83,8 @@ const (
 	CounterReused      = "order_ids_reused" // orders that reused an earlier order's id
 	CounterExpired     = "expired"
 	CounterRefused     = "refused"
-	CounterOmitted     = "omitted:"               // plus a field name: unreadable optional values
-	CounterNobody      = "nobody:"                // plus a field name: placeholder ids such as N/A
-	CounterGrouped     = "amounts_like_thousands" // such as 150.000, read as 150; set decimal_mark
+	CounterOmitted     = "omitted:" // plus a field name: unreadable optional values
+	CounterNobody      = "nobody:"  // plus a field name: placeholder ids such as N/A
 	CounterDeadLetters = event.CounterDeadLetters
 
 	// These count partitions that have had events, but no payments or no shipments. See Settings.MaySendLess.
@@ -390,8 +389,7 @@ func (g *processor) count(p logic.Partition, r *logic.Record, ev *event.Event, o
 	}
 }
 
-// countOmitted counts each field of an event that was dropped or looked suspect. Duplicate and rejected events aren't
-// counted.
+// countOmitted counts each field of an event that was dropped. Duplicate and rejected events aren't counted.
 func countOmitted(ev *event.Event, outcome Outcome, count func(name string, n int64)) {
 	if outcome != Applied && outcome != Waiting {
 		return
@@ -400,9 +398,6 @@ func countOmitted(ev *event.Event, outcome Outcome, count func(name string, n in
 		count(CounterOmitted+m.Field, 1)
 	}
 	ev.Nobody.Each(func(field string) { count(CounterNobody+field, 1) })
-	if ev.LooksGrouped {
-		count(CounterGrouped, 1)
-	}
 }
 
 // Deadline implements logic.Processor.

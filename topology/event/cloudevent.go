@@ -23,7 +23,7 @@ type CloudEvent struct {
 // ParseCloudEvent parses a JSON envelope (structured mode). Any error is a *Malformed.
 func ParseCloudEvent(envelope []byte) (*CloudEvent, error) {
 	c := new(CloudEvent)
-	if err := json.Unmarshal(envelope, c); err != nil {
+	if err := json.Unmarshal(envelope, c, jsontext.AllowInvalidUTF8(true)); err != nil {
 		return nil, &Malformed{ReasonJSON, "", "invalid JSON CloudEvent: " + err.Error()}
 	}
 	return c, nil
@@ -48,7 +48,7 @@ func (c *CloudEvent) Record() ([]byte, error) {
 		Type jsontext.Value `json:"type"`
 		Time jsontext.Value `json:"time"`
 	}
-	if err := json.Unmarshal(data, &own); err != nil {
+	if err := json.Unmarshal(data, &own, jsontext.AllowInvalidUTF8(true)); err != nil {
 		return nil, &Malformed{ReasonJSON, "data", err.Error()}
 	}
 	w := writer{append(make([]byte, 0, len(data)+len(c.ID)+len(c.Type)+len(c.Time)+64), '{')}

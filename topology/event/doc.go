@@ -24,7 +24,8 @@
 // CloudEvent (cloudevent.go) takes a record out of the envelope of CloudEvents, before a Parser reads it.
 //
 // Unread (unread.go) names the places of a record that a Parser does not read, for reports on samples.
-// Pruned (prune.go) removes them.
+// Pruned (prune.go) removes them. misnamed.go finds a missing amount among them, and damaged.go reads records in which
+// a value was lost on the way.
 //
 // The shop's own fields are attributes: attribute.go has their declarations, which hold for the whole process, and
 // attribute_read.go reads their values. An Enricher adds those that follow from other fields.
@@ -60,7 +61,7 @@
 //
 // A configurable mapping needs a token reader, because there is no struct to decode into. jsontext is a token reader
 // that rejects all invalid input, but BenchmarkDecoders shows that it is slow for the hot path. Package jsonscan
-// therefore only finds where values end, without building them, and FuzzScan checks that it accepts exactly what
-// jsontext accepts. Amounts and RFC 3339 times also have their own parsers, for speed and because govalues/decimal
+// therefore only finds where values end, without building them, and FuzzScan compares what it accepts with
+// encoding/json. Amounts and RFC 3339 times also have their own parsers, for speed and because govalues/decimal
 // silently rounds past 19 digits. See docs/reference/performance.md for measurements.
 package event

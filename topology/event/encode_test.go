@@ -90,7 +90,6 @@ func TestWrittenEventsReadTheSame(t *testing.T) {
 		}
 		got, err := Canonical().Parse(written, 0)
 		if got != nil {
-			got.LooksGrouped = false
 		}
 		if err != nil || !sameEvent(*got, e) {
 			t.Fatalf("%+v\nis written %s\nand read %+v, %v", e, written, got, err)

@@ -144,8 +144,6 @@ type Event struct {
 	Omitted []*Malformed
 	// Nobody are the fields that hold a word for "nobody", such as null or N/A. They count as absent.
 	Nobody FieldSet
-	// LooksGrouped tells that the amount is written like 1.490 in a currency of fewer decimals. It was read as 1.49.
-	LooksGrouped bool
 }
 
 // omit leaves a detail out.

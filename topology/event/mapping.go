@@ -35,7 +35,7 @@ type Mapping struct {
 	Money string `yaml:"money" json:"money,omitempty"`
 	// Decimals of minor units where the source's differ from ISO 4217: {IDR: 0, CLP: 2} as Adyen counts, {ISK: 2} as Stripe does.
 	Decimals map[string]int `yaml:"decimals" json:"decimals,omitempty"`
-	// DecimalMark is "." or ",". Without it an amount such as 1,299 is refused, and 150.000 is 150.
+	// DecimalMark is "." or ",". Without it, amounts such as 1,299 and 150.000 are refused.
 	DecimalMark string `yaml:"decimal_mark" json:"decimal_mark,omitempty"`
 	// Rounding is "half-up" for amounts that are finer than the currency's minor unit. Without it they are refused.
 	Rounding string `yaml:"rounding" json:"rounding,omitempty"`
@@ -437,7 +437,7 @@ func (c *compilation) attribute(a *Attribute) error {
 		return nil
 	}
 	s := source{field: fields, slot: -1, rest: terms, said: expression, placeholders: a.placeholders(),
-		values: c.mapping.Values[a.Name], content: contentOf(a.Name)}
+		values: trimmedKeys(c.mapping.Values[a.Name]), content: contentOf(a.Name)}
 	c.parser.noteSecrets(c.record.added, fields)
 	c.parser.expect(c.record, s.content)
 	if terms[0].slot >= 0 {
@@ -453,7 +453,7 @@ const templateReserve = 64
 
 func (c *compilation) plan(f field, terms []term, expression string) {
 	s := source{field: f, form: f.form(), slot: -1, rest: terms, said: expression, placeholders: f.placeholders(),
-		values: c.mapping.Values[f.String()], content: f.content()}
+		values: trimmedKeys(c.mapping.Values[f.String()]), content: f.content()}
 	if s.placeholders != nil && len(c.mapping.Absent) > 0 && !f.required() {
 		s.placeholders = s.placeholders.clone().add(c.mapping.Absent...)
 	}
@@ -526,7 +526,7 @@ func (c *compilation) types() error {
 			p.types[name] = t
 		}
 	}
-	for value, name := range c.mapping.Types {
+	for value, name := range trimmedKeys(c.mapping.Types) {
 		t, ok := ParseType(name)
 		switch {
 		case name == typeIgnored && value == "*":
@@ -543,6 +543,19 @@ func (c *compilation) types() error {
 		p.types[value] = t
 	}
 	return nil
+}
+
+// trimmedKeys returns a mapping's codes without the spaces around them, which is how a record's code is looked up. Of
+// two that differ only in those, the one without any wins.
+func trimmedKeys(codes map[string]string) map[string]string {
+	trimmed := maps.Clone(codes)
+	for _, code := range slices.Sorted(maps.Keys(codes)) {
+		key := string(TrimText([]byte(code)))
+		if _, isTaken := trimmed[key]; !isTaken {
+			trimmed[key] = codes[code]
+		}
+	}
+	return trimmed
 }
 
 // hasNoOrders reports whether no event of the mapping is of an order.

@@ -478,7 +478,7 @@ func TestAMappingSaysWhatASourceLeavesOpen(t *testing.T) {
 		{"money: minor\ndecimals: {IDR: 0, CLP: 2, ISK: 2}", `"currency":"IDR","total":50000`, func(e *Event) bool { return e.AmountMinor == 5000000 }},
 		{"money: minor\ndecimals: {IDR: 0, CLP: 2, ISK: 2}", `"currency":"CLP","total":990000`, func(e *Event) bool { return e.AmountMinor == 9900 }},
 		{"money: minor\ndecimals: {IDR: 0, CLP: 2, ISK: 2}", `"currency":"EUR","total":1250`, func(e *Event) bool { return e.AmountMinor == 1250 }},
-		{"decimal_mark: ','", `"currency":"VND","total":"150.000"`, func(e *Event) bool { return e.AmountMinor == 150000 && !e.LooksGrouped }},
+		{"decimal_mark: ','", `"currency":"VND","total":"150.000"`, func(e *Event) bool { return e.AmountMinor == 150000 }},
 		{"decimal_mark: ','", `"currency":"EUR","total":"1.299,5","items":[{"price":"0,5"}]`, func(e *Event) bool { return e.Omitted == nil && e.Items[0].PriceMinor == 50 }},
 		{"decimal_mark: '.'", `"currency":"EUR","total":"1,299"`, func(e *Event) bool { return e.AmountMinor == 129900 }},
 		{"rounding: half-up", `"currency":"EUR","total":"12.505"`, func(e *Event) bool { return e.AmountMinor == 1251 }},
@@ -578,5 +578,13 @@ func TestPaymentsAndParcelsOfAnOrderAreToldApartUnderASharedID(t *testing.T) {
 		if a, b := parse("PaymentFailed", `,"payment_id":"p1"`), parse("PaymentFailed", `,"payment_id":"p1"`); a != b {
 			t.Errorf("%s: a redelivery has another id: %s, %s", id, a, b)
 		}
+	}
+}
+
+func TestSpacesAroundAMappingsCodesDontCount(t *testing.T) {
+	p := mapped(t, `{inherit: true, types: {" Paid ": payment.captured}, values: {method: {"1 ": card}}}`)
+	record := strings.Replace(with("method", `" 1"`), "payment.captured", " Paid ", 1)
+	if e := parsed(t, p, []byte(record)); e.Type != PaymentCaptured || e.Method != "card" {
+		t.Errorf("got %s by %q", e.Type, e.Method)
 	}
 }

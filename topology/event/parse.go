@@ -1,6 +1,7 @@
 package event
 
 import (
+	"bytes"
 	"strconv"
 	"strings"
 	"time"
@@ -144,7 +145,13 @@ func (p *Parser) ParseInto(e *Event, record []byte, seenAt UnixMilli) error {
 		w.borrowed = record
 	}
 	if !w.record(p.root) {
+		if w.fault == jsonscan.UTF8 && p.parseDamaged(e, record, seenAt) {
+			return nil
+		}
 		return w.malformed()
+	}
+	if (!p.mapping.Inherit || addressOf(w.data) != addressOf(record)) && bytes.Contains(w.data, unavailable) {
+		w.dropUnavailable(p.root, e)
 	}
 	if p.isLine != nil {
 		w.line(jsonscan.Space(w.data, 0), p.isLine, 0)
@@ -255,6 +262,11 @@ func (p *Parser) readAll(e *Event, w *walk, seenAt UnixMilli) error {
 	if seenAt != 0 && e.At > seenAt.Add(p.limits.MaxFuture) {
 		return &Malformed{ReasonFuture, "time", e.At.Time().Format(time.RFC3339) + " is more than " + p.limits.MaxFuture.String() +
 			" ahead of the clock, which shows " + seenAt.Time().Format(time.RFC3339)}
+	}
+	if !e.HasAmount {
+		if m := p.misnamedAmount(e.Type, w.data[:w.size]); m != nil {
+			return m
+		}
 	}
 	if fieldSpecs[fieldItems].of[e.Type.stream()] {
 		p.readLines(e, w, &money)
@@ -505,11 +517,14 @@ func (p *Parser) read(e *Event, w *walk, s *source, raw []byte, kind jsonscan.Ki
 		if m == nil && minor < 0 {
 			m = &Malformed{ReasonBadMoney, s.field.String(), quote(raw) + isNegative}
 		}
+		if m == nil && p.amounts.mark == 0 && !p.amounts.rounded && looksGrouped(raw, kind, *money) {
+			m = &Malformed{ReasonBadMoney, s.field.String(), quote(raw) + " is ambiguous: the point could mark " +
+				"thousands or decimals; set decimal_mark in the mapping, or send the amount as a JSON number"}
+		}
 		if m != nil {
 			return m
 		}
 		e.AmountMinor, e.HasAmount = minor, true
-		e.LooksGrouped = p.amounts.mark == 0 && looksGrouped(raw, kind, *money)
 	case formPart:
 		minor, m := p.readMoney(s, raw, kind, money)
 		*e.part(s.field) = OptionalAmount{max(minor, -minor), m == nil} // discounts and refunds are often negative

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"reflect"
 	"slices"
+	"unicode/utf8"
 
 	"weir/topology/event/envelope"
 	"weir/topology/event/jsonscan"
@@ -16,8 +17,11 @@ func (p *Parser) Pruned(record []byte) []byte {
 		return record
 	}
 	inside := record
-	if p.unwraps && envelope.Begins(record) {
-		if unwrapped, ok := envelope.Unwrap(nil, record); ok {
+	if !utf8.Valid(record) {
+		inside = bytes.ToValidUTF8(record, []byte(replacement))
+	}
+	if p.unwraps && envelope.Begins(inside) {
+		if unwrapped, ok := envelope.Unwrap(nil, inside); ok {
 			inside = unwrapped
 		}
 	}
@@ -37,9 +41,9 @@ func (p *Parser) Pruned(record []byte) []byte {
 	return pruned
 }
 
-// nestedOrders are the members in which a provider's payment brings an order along. No parser reads them, but the group
+// NestedOrders are the members in which a provider's payment brings an order along. No parser reads them, but the group
 // aliases does.
-var nestedOrders = []string{"own_order", "own_change", "named_order"}
+var NestedOrders = []string{"own_order", "own_change", "named_order"}
 
 // appendPruned appends a valid JSON value, with only the members for which its node has a child.
 func appendPruned(dst, value []byte, n *node) []byte {
@@ -63,7 +67,7 @@ func appendPrunedObject(dst, object []byte, n *node) []byte {
 		if child == nil && (string(plain) == "units" || string(plain) == "nanos") {
 			child = n.amount
 		}
-		isForAliases := slices.Contains(nestedOrders, string(plain))
+		isForAliases := slices.Contains(NestedOrders, string(plain))
 		if child == nil && !isForAliases {
 			return
 		}

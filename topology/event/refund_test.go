@@ -39,9 +39,6 @@ func TestNegativePaymentsAreRefundsIfConfigured(t *testing.T) {
 		{"disputed", `-12.50`, PaymentDisputed, 1250},
 	} {
 		e := parsed(t, p, paymentOf(c.kind, c.amount))
-		if e.LooksGrouped {
-			t.Errorf("%s: LooksGrouped should be false", c.amount)
-		}
 		if e.Type != c.want || e.AmountMinor != c.minor || e.ID != "p-1" {
 			t.Errorf("%s %s: %s %d %s, want %s %d", c.kind, c.amount, e.Type, e.AmountMinor, e.ID, c.want, c.minor)
 		}

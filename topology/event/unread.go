@@ -28,7 +28,10 @@ func (p *Parser) Unread(record []byte, t Type) []string {
 	return left
 }
 
-func (p *Parser) unread(record []byte, t Type) []string {
+func (p *Parser) unread(record []byte, t Type) []string { return p.unreadWhere(record, t, nil) }
+
+// unreadWhere is like unread. With a filter, it returns only the members that pass it, and none inside a line item.
+func (p *Parser) unreadWhere(record []byte, t Type, filter func(name, value []byte) bool) []string {
 	if p.unwraps && envelope.Begins(record) {
 		if inside, ok := envelope.Unwrap(nil, record); ok {
 			record = inside
@@ -41,7 +44,8 @@ func (p *Parser) unread(record []byte, t Type) []string {
 	}
 
 	var read, ofLines slotSet
-	u := unread{data: record, lines: t == 0 || t.stream() == orders || t.CoversItems()}
+	u := unread{data: record, filter: filter}
+	u.lines = filter == nil && (t == 0 || t.stream() == orders || t.CoversItems())
 	p.eachSource(t, read.mark)
 	for _, c := range p.copied {
 		read[c.record] = read[c.record] || u.lines
@@ -111,6 +115,8 @@ type unread struct {
 	data  []byte
 	lines bool // whether this event type has line items
 	found []string
+
+	filter func(name, value []byte) bool // nil passes every member
 }
 
 // object visits the members of the object at node n. The two sets have the slots that are used at this level and in a
@@ -179,7 +185,7 @@ func (u *unread) value(i int, n *node, path, name []byte, read, ofLines *slotSet
 		}
 		return end
 	}
-	if n == nil || !read[n.slot] {
+	if (n == nil || !read[n.slot]) && (u.filter == nil || u.filter(name, value)) {
 		u.found = append(u.found, string(pathTo(path, name)))
 	}
 	return end

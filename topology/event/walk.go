@@ -193,7 +193,7 @@ func (w *walk) objectOrMoney(i int, n *node, depth int) int {
 		return end
 	}
 	amount := payload.Amount(w.data[i:end])
-	if amount == nil {
+	if amount == nil || payload.IsInDoubt(w.data[i:end], w.data[:w.size]) {
 		return end
 	}
 

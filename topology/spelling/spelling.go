@@ -26,6 +26,11 @@ func Suggest(written string, known []string) string {
 	return "; did you mean " + best + "?"
 }
 
+// IsTypo reports whether a name is at most one edit away from a known one. Short names have too many such neighbours.
+func IsTypo(written, known string) bool {
+	return len(known) >= 5 && len(written) <= len(known)+1 && distance(written, known) <= 1
+}
+
 // Fold lowercases a name and keeps only its letters and digits, so that Order ID, orderId and order_id compare equal.
 func Fold(name string) string {
 	return strings.Map(func(r rune) rune {

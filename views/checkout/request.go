@@ -6,6 +6,7 @@ import (
 	"errors"
 	"strconv"
 	"time"
+	"unicode/utf8"
 
 	"weir/topology/assessment"
 	"weir/topology/event"
@@ -82,6 +83,9 @@ type question struct {
 
 // parse converts a request's body to events, filling in what a checkout can't know yet. The id is the assessment's.
 func parse(parser *event.Parser, body []byte, id string, now time.Time) (*question, error) {
+	if !utf8.Valid(body) { // a shopper's text must not decide whether the order is checked
+		body = bytes.ToValidUTF8(body, []byte("\uFFFD"))
+	}
 	hash, err := checkAndHash(id, body)
 	if err != nil {
 		return nil, err

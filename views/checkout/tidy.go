@@ -36,11 +36,12 @@ func checkAndHash(id string, body []byte) (hash string, err error) {
 // tidyAny returns a body without white space and with its fields sorted, or says what is wrong with it.
 func tidyAny(body []byte) ([]byte, error) {
 	var whole jsontext.Value
-	if syntax, ok := errors.AsType[*jsontext.SyntacticError](json.Unmarshal(body, &whole)); ok {
+	lenient := jsontext.AllowInvalidUTF8(true) // for half an emoji
+	if syntax, ok := errors.AsType[*jsontext.SyntacticError](json.Unmarshal(body, &whole, lenient)); ok {
 		return nil, &InvalidError{"body", fmt.Sprintf("invalid JSON at byte %d (%v); %s", syntax.ByteOffset,
 			syntax.Err, bodyShape)}
 	}
-	_ = whole.Format(jsontext.ReorderRawObjects(true)) // the syntax is right
+	_ = whole.Format(jsontext.ReorderRawObjects(true), lenient) // the syntax is right
 	return whole, nil
 }
 

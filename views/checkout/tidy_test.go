@@ -23,7 +23,7 @@ func FuzzHashIsThatOfEarlierReleases(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, body []byte) {
 		tidy := jsontext.Value(slices.Clone(body))
-		invalid := tidy.Format(jsontext.ReorderRawObjects(true))
+		invalid := tidy.Format(jsontext.ReorderRawObjects(true), jsontext.AllowInvalidUTF8(true))
 		sum := sha256.Sum256(append(tidy, "id"...))
 
 		got, err := checkAndHash("id", body)

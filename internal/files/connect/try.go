@@ -20,7 +20,6 @@ type Trial struct {
 	Repeated       int               // duplicate events, such as those repeated by every change to a database row
 	known          knownEvents       // nil disables duplicate detection, since a file can be arbitrarily large
 	isEmpty        bool              // the current record hasn't produced an event yet
-	Grouped        int               // amounts whose decimal point may be a thousands separator
 	Events         []json.RawMessage // the first few events of each type, in weir's own format
 	Refusals       []Refusal         // the first rejected record of each kind
 	Examples       map[string]string // an example value for each field
@@ -106,9 +105,6 @@ func (t *Trial) Add(r *Placed) (isFirst bool) {
 func (t *Trial) take(r *Placed) {
 	t.Take(r.Event, r.Canonical, r.Data, r.By)
 	t.Taken++
-	if r.Event.LooksGrouped {
-		t.Grouped++
-	}
 	if t.Types[r.Event.Type.String()] <= eventsOfType {
 		t.Events = append(t.Events, r.Canonical)
 	}

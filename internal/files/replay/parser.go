@@ -36,7 +36,6 @@ type Parser struct {
 	outcome *int64   // the counter that has the current record; nil if it only has valid events
 	shown   []string // messages for the first maxShown refused records
 	empty   []string // names of files without any record
-	grouped int64    // amounts such as 150.000, whose dot may be a thousands separator
 	gaps    eventGaps
 	foreign foreignRecord
 
@@ -67,9 +66,6 @@ func (s *Parser) parse(f *eventFile, record jsonfile.Record) (topic string, ok b
 	case cause == nil:
 		s.Taken++
 		s.value = ingest.Stored(by, record.Data)
-		if s.event.LooksGrouped {
-			s.grouped++
-		}
 		if by.Shape == configs.Canonical && !f.isTables() {
 			s.gaps.add(&s.event, record.Data)
 		}
@@ -131,21 +127,12 @@ func (s *Parser) fileWarnings() []string {
 	return all
 }
 
-// FormatWarnings returns warnings about empty files and ambiguous amounts.
+// FormatWarnings returns warnings about empty files.
 func (s *Parser) FormatWarnings() (all []string) {
 	for _, name := range s.empty {
 		all = append(all, name+" is empty")
 	}
-	if s.grouped > 0 {
-		all = append(all, MayBeThousands(int(s.grouped)))
-	}
 	return all
-}
-
-// MayBeThousands returns the warning for amounts whose dot may be a thousands separator.
-func MayBeThousands(amounts int) string {
-	return fmt.Sprintf("%d amounts may use a thousands separator: 150.000 was read as 150; if you mean 150000, "+
-		"remove the separator or set decimal_mark in the mapping", amounts)
 }
 
 // MostlyRefused returns an error if more than half of the records were refused, which suggests the wrong input.

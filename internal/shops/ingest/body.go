@@ -3,6 +3,7 @@ package ingest
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"encoding/json/jsontext"
 	"encoding/json/v2"
 	"errors"
@@ -12,7 +13,9 @@ import (
 	"net/url"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
+	"time"
 
 	"weir/topology/event"
 	"weir/topology/event/jsonfile"
@@ -59,7 +62,9 @@ func encoding(r *http.Request) string {
 // paths that the sources read.
 func (s *Sources) readEvents(r *http.Request, fields []string) ([]jsonfile.Record, error) {
 	media, _, err := mime.ParseMediaType(r.Header.Get("Content-Type"))
-	if err != nil || !slices.Contains([]string{typeJSON, typeNDJSON, typeCloudEvent, typeCloudBatch}, media) {
+	isBinary := r.Header.Get("Ce-Specversion") != "" && media != typeCloudEvent && media != typeCloudBatch &&
+		(media == typeJSON || strings.HasSuffix(media, "+json"))
+	if err != nil || !isBinary && !slices.Contains([]string{typeJSON, typeNDJSON, typeCloudEvent, typeCloudBatch}, media) {
 		return nil, refuse(http.StatusUnsupportedMediaType, "unsupported Content-Type %.100q; use %s, %s, %s or %s",
 			r.Header.Get("Content-Type"), typeJSON, typeNDJSON, typeCloudEvent, typeCloudBatch)
 	}
@@ -67,7 +72,7 @@ func (s *Sources) readEvents(r *http.Request, fields []string) ([]jsonfile.Recor
 	if err != nil {
 		return nil, err
 	}
-	if media == typeJSON && r.Header.Get("Ce-Specversion") != "" {
+	if isBinary {
 		return []jsonfile.Record{unwrapped(binaryMode(r.Header, body))}, nil
 	}
 	var records []jsonfile.Record
@@ -75,6 +80,9 @@ func (s *Sources) readEvents(r *http.Request, fields []string) ([]jsonfile.Recor
 		if len(records) == maxEvents {
 			return nil, refuse(http.StatusRequestEntityTooLarge,
 				"request contains more than %d events; send fewer per request", maxEvents)
+		}
+		if record.Err == jsonfile.ErrNotUTF8 {
+			record.Err = nil // the parser refuses it only if it reads those bytes
 		}
 		if record.Err == nil && (media == typeCloudEvent || media == typeCloudBatch) {
 			envelope := record.Data
@@ -137,6 +145,9 @@ func unreadable(err error) error {
 func binaryMode(h http.Header, body []byte) (*event.CloudEvent, error) {
 	attribute := func(name string) string {
 		text := h.Get("Ce-" + name)
+		if unquoted, err := strconv.Unquote(text); err == nil && text[0] == '"' {
+			text = unquoted
+		}
 		if decoded, err := url.PathUnescape(text); err == nil {
 			return decoded
 		}
@@ -148,6 +159,7 @@ func binaryMode(h http.Header, body []byte) (*event.CloudEvent, error) {
 
 func unwrapped(e *event.CloudEvent, err error) (record jsonfile.Record) {
 	if err == nil {
+		e.Time = cmp.Or(e.Time, time.Now().UTC().Format(time.RFC3339Nano)) // it is optional
 		record.Data, err = e.Record()
 	}
 	record.Err = err

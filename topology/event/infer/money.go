@@ -64,9 +64,12 @@ func (g *guess) detectAmountFormat(s sample) {
 	notation, _ := s.best(notations.amounts)
 	if NamesCents(c.path) {
 		notation = event.Mapping{Money: "minor"}
-	} else if example := s.inThousands(); example != "" && g.shape.Mapping.DecimalMark+notation.DecimalMark == "" {
-		notation.DecimalMark = ","
-		g.assume("the point in " + example + " is a thousands separator (decimal_mark)")
+	} else if example, isDecimal := s.pointOf(); example != "" && notation.DecimalMark == "," {
+		if isDecimal || g.shape.Mapping.DecimalMark == "." {
+			notation.DecimalMark = "."
+		} else if g.shape.Mapping.DecimalMark == "" {
+			g.assume("the point in " + example + " is a thousands separator (decimal_mark)")
+		}
 	} else if s.isWhole() && g.shape.Mapping.Money == "" {
 		if s.isInCents() {
 			notation = event.Mapping{Money: "minor"}

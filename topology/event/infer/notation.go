@@ -38,21 +38,17 @@ func (s sample) read(notation event.Mapping) float64 {
 	return float64(good) / float64(max(1, all))
 }
 
-// inThousands returns an example such as 1.490 if the column's amounts use the point as a thousands separator, and
-// otherwise "". An amount such as 0.990 rules that out.
-func (s sample) inThousands() (example string) {
-	isDecimal := false
+// pointOf returns an amount such as 1.490, whose point may mark thousands, or "" if the column has none. An amount such
+// as 0.990 shows that the point marks decimals.
+func (s sample) pointOf() (example string, isDecimal bool) {
 	s.each(event.Mapping{}, func(value string, e *event.Event) {
 		text := textOf(value)
 		isDecimal = isDecimal || strings.HasPrefix(text, "0.")
-		if e != nil && e.LooksGrouped {
+		if e == nil && strings.Count(text, ".") == 1 && !strings.Contains(text, ",") {
 			example = max(example, text)
 		}
 	})
-	if isDecimal || s.read(event.Mapping{DecimalMark: ","}) < 1 {
-		return ""
-	}
-	return example
+	return example, isDecimal
 }
 
 // isWhole reports whether all amounts are integers even though the currency has decimal places.

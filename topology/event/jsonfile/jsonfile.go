@@ -118,14 +118,17 @@ func (r *Reader) Next() (Record, error) {
 	}
 }
 
+// ErrNotUTF8 is the error of a record in another encoding.
+var ErrNotUTF8 error = &event.Malformed{Reason: event.ReasonJSON,
+	Detail: "invalid UTF-8; convert the file first, for example with iconv -f WINDOWS-1252 -t UTF-8"}
+
 func (r *Reader) checked(record Record) Record {
 	switch {
 	case record.Err != nil:
 	case len(record.Data) > r.limit:
 		record.Err = tooLarge(r.limit)
 	case !utf8.Valid(record.Data):
-		record.Err = &event.Malformed{Reason: event.ReasonJSON,
-			Detail: "invalid UTF-8; convert the file first, for example with iconv -f WINDOWS-1252 -t UTF-8"}
+		record.Err = ErrNotUTF8
 	}
 	return record
 }

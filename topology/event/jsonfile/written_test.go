@@ -73,7 +73,7 @@ func parsed(t *testing.T, record []byte) event.Event {
 
 // comparable clears the fields that depend only on how the event was written.
 func comparable(e *event.Event) event.Event {
-	e.Nobody, e.LooksGrouped = 0, false
+	e.Nobody = 0
 	if len(e.Items) == 0 {
 		e.Items = nil
 	}

@@ -1,12 +1,15 @@
 // Package jsonscan scans strict JSON (RFC 8259) in place: it finds where values end and refuses everything that is not
 // JSON in valid UTF-8, without building values. It serves package event, which picks a few dozen fields out of each record:
 // all libraries measured either decode whole values, need twice the time, or let invalid input through (see
-// BenchmarkDecoders in package event). FuzzScan holds it to jsontext's verdict on every input.
+// BenchmarkDecoders in package event). FuzzScan compares it with encoding/json on every input. Like that package, it
+// reads an escaped half of a surrogate pair as U+FFFD, because JavaScript writes one when it cuts a text in an emoji.
 package jsonscan
 
 import (
+	"bytes"
 	"encoding/binary"
 	"math/bits"
+	"unicode/utf16"
 	"unicode/utf8"
 )
 
@@ -34,7 +37,7 @@ const (
 	OK        Fault = iota
 	Truncated       // the input ends inside a value
 	Syntax          // not JSON
-	UTF8            // bytes that are not UTF-8, or an escaped half of a surrogate pair
+	UTF8            // bytes that are not UTF-8
 	Depth           // nested deeper than MaxDepth
 )
 
@@ -139,7 +142,7 @@ func Text(b []byte, i int) (int, Kind, Fault) {
 	}
 }
 
-// escape returns the length of the escape sequence at b[i]. A surrogate pair is one sequence.
+// escape returns the length of the escape sequence at b[i].
 func escape(b []byte, i int) (int, Fault) {
 	if i+1 >= len(b) {
 		return 0, Truncated
@@ -151,24 +154,8 @@ func escape(b []byte, i int) (int, Fault) {
 	default:
 		return 0, Syntax
 	}
-	first, fault := hex4(b, i+2)
-	switch {
-	case fault != OK:
-		return 0, fault
-	case first < 0xD800 || first > 0xDFFF:
-		return 6, OK
-	case first >= 0xDC00:
-		return 0, UTF8
-	case i+7 >= len(b):
-		return 0, Truncated
-	case b[i+6] != '\\' || b[i+7] != 'u':
-		return 0, UTF8
-	}
-	second, fault := hex4(b, i+8)
-	if fault == OK && (second < 0xDC00 || second > 0xDFFF) {
-		fault = UTF8
-	}
-	return 12, fault
+	_, fault := hex4(b, i+2)
+	return 6, fault
 }
 
 func hex4(b []byte, i int) (rune, Fault) {
@@ -213,10 +200,11 @@ func AppendUnescaped(dst, raw []byte) []byte {
 			dst = append(dst, '\t')
 		case 'u':
 			r, _ := hex4(raw, i+2)
-			if r >= 0xD800 && r <= 0xDFFF {
+			if utf16.IsSurrogate(r) && bytes.HasPrefix(raw[i+6:], []byte(`\u`)) {
 				low, _ := hex4(raw, i+8)
-				r = (r-0xD800)<<10 | (low - 0xDC00) + 0x10000
-				i += 6
+				if whole := utf16.DecodeRune(r, low); whole != utf8.RuneError {
+					r, i = whole, i+6
+				}
 			}
 			dst = utf8.AppendRune(dst, r)
 			i += 4

@@ -5,6 +5,7 @@ import (
 	"encoding/json/jsontext"
 	"strings"
 	"testing"
+	"unicode/utf8"
 )
 
 // whole is the scanner's verdict on a complete record.
@@ -21,11 +22,12 @@ var seeds = []string{
 	`""`, `"`, `"a`, `"\"`, `"\u12"`, `"\u00e9"`, `"\ud83d\ude00"`, `"\ud83d"`, `"\ude00"`, `"\ud83dx"`, `"\ud83d\u0041"`, `"\x"`, `"\/\b\f\n\r\t\\\""`,
 	"\"a\x00\"", "\"a\tb\"", "\"\x7f\"", "\"\xff\"", "\"\xc3\x28\"", "\"\xed\xa0\x80\"", `"日本語のテキスト"`, `"longer than eight bytes é and on"`,
 	`{"a":1}`, `{"a":1,}`, `{,}`, `{"a"}`, `{"a":}`, `{"a" : [1, 2 ,{"b":null}] } `, `{"a":1,"a":2}`, `[1,]`, `[,1]`, `[1 2]`, `{"a":1 "b":2}`, `{a:1}`, `{'a':1}`,
+	`"\ud83d\ud83d\ude00"`, `"\ude00\ud83d"`, `"\ud83d\\ude00"`,
 	`1 2`, `{}}`, ``, ` `, "\ufeff{}", `[[[[[[]]]]]]`, `{"a":tru}`, `"\u000`, `"\ud83d\u`, `"\ud83d\`, `"1234567\"89"`, "\v1", "1\f",
 }
 
-// FuzzScan: a record is accepted if, and only if, jsontext accepts it (duplicate names are the caller's business), and a
-// string's text is encoding/json's.
+// FuzzScan: a record is accepted if, and only if, it is UTF-8 and encoding/json accepts it, and a string's text is
+// encoding/json's.
 func FuzzScan(f *testing.F) {
 	for _, s := range seeds {
 		f.Add([]byte(s))
@@ -35,15 +37,12 @@ func FuzzScan(f *testing.F) {
 		if fault == Depth {
 			return
 		}
-		want := jsontext.Value(b).IsValid(jsontext.AllowDuplicateNames(true))
+		want := utf8.Valid(b) && json.Valid(b)
 		if (fault == OK) != want {
-			t.Fatalf("%q: scanner says %v, jsontext says valid=%v", b, fault, want)
+			t.Fatalf("%q: scanner says %v, encoding/json says valid=%v", b, fault, want)
 		}
 		if fault != OK {
 			return
-		}
-		if !json.Valid(b) {
-			t.Fatalf("%q: accepted, but encoding/json refuses it", b)
 		}
 		if kind == String || kind == Escaped {
 			var text string

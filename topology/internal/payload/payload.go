@@ -7,6 +7,7 @@ import (
 	"bytes"
 	"encoding/base64"
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -142,6 +143,12 @@ func Amount(object []byte) []byte {
 	digits := strings.TrimPrefix(strconv.FormatInt(whole, 10), "-")
 	return fmt.Appendf(nil, "%s%s.%09d", sign, digits, max(fraction, -fraction))
 }
+
+// IsInDoubt reports whether an object of money has only a currency, in a record that doesn't use units and nanos
+// anywhere. Protobuf writes zero that way, but for any other source the amount is missing.
+func IsInDoubt(object, record []byte) bool { return !hasPart.Match(object) && !hasPart.Match(record) }
+
+var hasPart = regexp.MustCompile(`"([Nn]anos"|[Uu]nits"\s*:)`)
 
 // moneyParts returns the units and nanos of a JSON object. It stops at the first member that money doesn't have, so
 // other objects cost next to nothing.

@@ -220,7 +220,7 @@ func orNone(lines []string) string {
 
 // counterNames are the counters that do not depend on how a scenario is run.
 var counterNames = []string{wordDuplicates, "late", "series_over_limit", "unknown_metric",
-	"omitted", "nobody", "amounts_like_thousands"}
+	"omitted", "nobody"}
 
 func printCounters(r Runner) (string, error) {
 	sum := map[string]int64{}

@@ -1,0 +1,26 @@
+package ingest
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestEveryValidFormOfAnEventIsTaken(t *testing.T) {
+	const data = `{"order_id":"o-1","currency":"EUR","total":"5.00","note":"Happy birthday \ud83c"}`
+	const whole = `{"id":"e-1","type":"order.created","time":1767260096,"order_id":"o-1","note":"cut ` + "\xf0\x9f\"}"
+	for name, request := range map[string][]string{
+		"a CloudEvent without a time": {`{"specversion":"1.0","id":"e-1","type":"order.created","data":` + data + `}`,
+			typeCloudEvent},
+		"a vendor's type and quoted headers": {data, "application/vnd.shop.order+json", `Ce-Specversion: "1.0"`,
+			`Ce-Id: "e-1"`, "Ce-Type: order.created"},
+		"a note that was cut inside a character": {whole, typeJSON},
+	} {
+		s := open(t)
+		if _, err := s.send("", []byte(request[0]), request[1:]...); err != nil {
+			t.Fatalf("%s: %v", name, err)
+		}
+		if got := s.written(1)[0]; !strings.Contains(got, `"id":"e-1"`) || strings.Contains(got, "note") {
+			t.Errorf("%s: got %s", name, got)
+		}
+	}
+}
