@@ -142,27 +142,63 @@ func (g *Ingest) markOf(ev *event.Event) (map[string]int64, error) {
 // lacks the fields that weir doesn't read, because they can hold anything.
 func Anonymize(o *table.Order, ev *event.Event, record []byte) []byte {
 	orders.EraseEvent(o, ev)
-	// Events have rounded prices and quantities, so only the record has those of 0.75 kg at 1.99.
-	var sent struct {
-		Items []map[string]jsontext.Value `json:"items"`
+	var members map[string]jsontext.Value
+	_ = json.Unmarshal(record, &members, lenient) // an envelope has none of the members below
+	rest, kept := *ev, map[string]jsontext.Value{}
+	if items := exactItems(ev, members["items"]); items != nil {
+		rest.Items, kept["items"] = nil, items
 	}
+	for _, name := range event.NestedOrders {
+		if order := anonymizeNested(o, members[name]); order != nil {
+			kept[name] = order
+		}
+	}
+	return withMembers(event.AppendJSON(nil, &rest), kept)
+}
+
+var lenient = json.JoinOptions(jsontext.AllowInvalidUTF8(true), json.Deterministic(true))
+
+// withMembers adds members to an encoded event.
+func withMembers(encoded []byte, members map[string]jsontext.Value) []byte {
+	more, err := json.Marshal(members, lenient)
+	if err != nil || len(members) == 0 {
+		return encoded
+	}
+	return slices.Concat(encoded[:len(encoded)-1], []byte(","), more[1:])
+}
+
+// anonymizeNested returns an order that a payment brings along, without its customer. Without that order, the payment's
+// money would be no sale. It returns nil if there is none, or if its id may be the customer's: see provider.namedOrder.
+func anonymizeNested(o *table.Order, nested jsontext.Value) jsontext.Value {
+	var ids struct {
+		Order   string `json:"order_id"`
+		Store   string `json:"store,omitempty"`
+		Payment string `json:"payment_id,omitempty"`
+	}
+	if json.Unmarshal(nested, &ids, lenient) != nil || ids.Order == "" || ids.Payment != "" {
+		return nil
+	}
+	if ev, err := event.Canonical().Parse(nested, 0); err == nil {
+		return Anonymize(o, ev, nested)
+	}
+	onlyIDs, _ := json.Marshal(ids)
+	return onlyIDs
+}
+
+// exactItems returns a record's items without personal data, or nil if those of its event are as exact.
+func exactItems(ev *event.Event, list jsontext.Value) jsontext.Value {
+	// Events have rounded prices and quantities, so only the record has those of 0.75 kg at 1.99.
+	var items []map[string]jsontext.Value
 	isRounded := func(item event.Item) bool { return item.AmountMinor != 0 }
-	if !slices.ContainsFunc(ev.Items, isRounded) || json.Unmarshal(record, &sent) != nil || sent.Items == nil {
-		return event.AppendJSON(nil, ev)
+	if !slices.ContainsFunc(ev.Items, isRounded) || json.Unmarshal(list, &items, lenient) != nil || items == nil {
+		return nil
 	}
 
-	for _, item := range sent.Items { // a line's other members, such as an engraving, can hold anything too
+	for _, item := range items { // a line's other members, such as an engraving, can hold anything too
 		maps.DeleteFunc(item, func(name string, value jsontext.Value) bool {
 			return event.PrivacyOf("items."+name) != event.Kept || value.Kind() == '{' || value.Kind() == '['
 		})
 	}
-	items, err := json.Marshal(sent.Items, json.Deterministic(true))
-	if err != nil {
-		return event.AppendJSON(nil, ev)
-	}
-
-	rest := *ev
-	rest.Items = nil
-	encoded := event.AppendJSON(nil, &rest)
-	return slices.Concat(encoded[:len(encoded)-1], []byte(`,"items":`), items, []byte("}"))
+	exact, _ := json.Marshal(items, lenient)
+	return exact
 }

@@ -77,3 +77,22 @@ func TestFieldsThatWeirDoesNotReadAreNotStored(t *testing.T) {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
+
+func TestAnErasedCustomersPaymentKeepsItsOwnOrder(t *testing.T) {
+	s, now := open(t), time.Now()
+	s.ingest.Orders = longAgo{at: now.AddDate(0, -2, 0)}
+
+	then := now.AddDate(0, -3, 0)
+	payment := fmt.Appendf(nil, `{"id":"e-2","type":"payment.captured","time":%d,"order_id":"o-1","customer_id":"c-7",`+
+		`"currency":"EUR","amount":"5.00","snapshot":{"imported_at":%d},"own_order":%s}`, then.UnixMilli(),
+		now.UnixMilli(), orderWith(then, `"customer_id":"c-7","client":{"ip":"203.0.113.7"}`))
+	if _, err := s.send("", payment, "application/json"); err != nil {
+		t.Fatal(err)
+	}
+
+	got := s.written(1)[0]
+	if strings.Contains(got, "c-7") || strings.Contains(got, "203.0.113.7") ||
+		!strings.Contains(got, `"own_order":{"id":"e-1","type":"order.created"`) {
+		t.Errorf("got %s", got)
+	}
+}
