@@ -1,6 +1,7 @@
 package orders
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -134,7 +135,7 @@ func typed(id uint64, t event.Type) uint64 { return id ^ uint64(t)*0x9e3779b97f4
 // payment, so another type, another capture or refund id, or an update with another total makes it a new event.
 func isRedelivery(row *table.Order, e *table.Entry, ev *event.Event) bool {
 	switch t := e.EventType(); {
-	case isOtherStoresEvent(row, e, ev):
+	case isOtherStoresEvent(row, e, ev) || isOtherSendersEvent(e, ev):
 		return false
 	case ev.Type == event.OrderCreated: // see kind
 		return t == event.OrderCreated || t == event.OrderUpdated && row.Created
@@ -156,6 +157,14 @@ func isOtherStoresEvent(o *table.Order, e *table.Entry, ev *event.Event) bool {
 		store = o.Store
 	}
 	return differ(store, ev.Store) && int64(ev.At) != e.AtMs && (ev.Type != event.PaymentRefunded || ev.RefundID == "")
+}
+
+// isOtherSendersEvent reports whether an event is about another payment or parcel than the stored one with its id. Ids
+// are unique only within their sender, and an order's card and voucher may be reported by two services. Copies from
+// snapshots and imports don't count, because they can name one payment differently.
+func isOtherSendersEvent(e *table.Entry, ev *event.Event) bool {
+	isCopy := ev.SnapshotAt != 0 || e.SnapshotAtMs != 0 || ev.ImportedAt != 0 || e.Imported || e.Moved
+	return !isCopy && differ(e.Reference, cmp.Or(ev.PaymentID, ev.ShipmentID))
 }
 
 // partsDiffer reports whether two captures or refunds have different ids of their own.
