@@ -7,7 +7,7 @@ import (
 	"weir/topology/event"
 )
 
-// latestPossible returns the latest event time that events can have caused by the given wall time.
+// latestPossible returns the latest watermark that any instance can have reached by the given wall time.
 func (p *Partition) latestPossible(now time.Time) event.UnixMilli {
 	if p.rt.cfg.MaxLead == 0 {
 		return math.MaxInt64
@@ -16,7 +16,7 @@ func (p *Partition) latestPossible(now time.Time) event.UnixMilli {
 }
 
 // takeBackFuture corrects stored event times that are impossibly far ahead, and reports whether there were any. They
-// come from a wrong wall clock, a larger max_future, or a version that counted silence twice, and would make every
+// come from a wrong wall clock, or from a version that let events or silence overtake the clock, and would make every
 // fresh event late. They go back to when they were stored rather than to now, so that a backlog isn't late either.
 func (p *Partition) takeBackFuture(now time.Time) (corrected bool) {
 	m, stored := p.committedMarks, now

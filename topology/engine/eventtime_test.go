@@ -11,7 +11,7 @@ import (
 
 var (
 	evening = time.Date(2026, 1, 2, 17, 0, 0, 0, time.UTC)
-	limited = Config{Idle: 30 * time.Second, MaxLead: 6 * time.Minute, CatchUp: time.Minute}
+	limited = Config{Idle: 30 * time.Second, MaxLead: time.Minute, CatchUp: time.Minute}
 )
 
 // restored returns a partition of the given runtime, as if it had just been restored from a marks row.
@@ -37,7 +37,7 @@ func TestStoredEventTimeAheadOfTheClockIsSetBack(t *testing.T) {
 	for name, c := range map[string]struct{ lead, startsAfter, want time.Duration }{
 		"a night's lead":           {8 * time.Hour, time.Minute, 0},
 		"a backlog since then":     {8 * time.Hour, 24 * time.Hour, 0},
-		"an event that was early":  {4 * time.Minute, time.Minute, 4 * time.Minute},
+		"an event that was early":  {4 * time.Minute, time.Minute, 0},
 		"a clock that was too far": {0, -24 * time.Hour, -24 * time.Hour},
 	} {
 		at, now := evening.Add(c.lead).UnixMilli(), evening.Add(c.startsAfter)

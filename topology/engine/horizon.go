@@ -144,9 +144,10 @@ func (g *generation) lastEvents(
 	for partition := range todo {
 		last[partition] = 0
 	}
+	now := event.UnixMilli(time.Now().UnixMilli()) // no watermark passes it
 	err = client.EachRecord(ctx, g.rt.cfg.Kafka, topic, todo, func(r *kgo.Record) error {
 		if at, ok := g.rt.spec.EventTime(r); ok {
-			last[r.Partition] = max(last[r.Partition], at)
+			last[r.Partition] = max(last[r.Partition], min(at, now))
 		}
 		return nil
 	})
@@ -169,7 +170,7 @@ func (tx *Tx) Ahead() (from, to event.UnixMilli) {
 			return 0, 0 // an idle partition doesn't hold back the next group's watermark
 		}
 	}
-	if to = input.reaches - event.UnixMilli(tx.g.rt.cfg.Disorder.Milliseconds()); to <= from {
+	if to = input.reaches.Add(-tx.g.rt.cfg.Disorder); to <= from {
 		return 0, 0
 	}
 	return from, to

@@ -229,7 +229,8 @@ func (c *Clock) find(name string, partition int32) int {
 // at the same moments of the wall clock.
 const idleStep = 10 * time.Second
 
-// Advance recomputes the watermark and reports whether it moved.
+// Advance recomputes the watermark and reports whether it moved. It never moves it past now: an event from a fast clock
+// only shows that its source has reached the present.
 func (c *Clock) Advance(now time.Time) bool {
 	moved := c.inputs != nil && c.inputs.advance(now)
 	return c.advance(now) || moved
@@ -251,6 +252,7 @@ func (c *Clock) advance(now time.Time) bool {
 	earliest, latest, known := event.UnixMilli(1<<62), event.UnixMilli(0), true
 	for i := range c.Sources {
 		s := &c.Sources[i]
+		s.At = min(s.At, event.UnixMilli(now.UnixMilli()))
 		latest = max(latest, s.At)
 		if s.Idle && !justWoke {
 			continue

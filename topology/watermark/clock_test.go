@@ -169,3 +169,34 @@ func TestTopicsAndGroupsHoldTheWatermarkTogether(t *testing.T) {
 		t.Errorf("watermark %v, want that of the topic", p.Watermark)
 	}
 }
+
+func TestAnEventFromAFastClockMovesTheWatermarkOnlyToThePresent(t *testing.T) {
+	now := time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
+	present := event.UnixMilli(now.UnixMilli())
+	for _, disorder := range []time.Duration{0, time.Minute} {
+		p := New(Config{Topics: []string{"orders"}, IdleAfter: 30 * time.Second, Disorder: disorder})
+		p.arrives("orders", present.Add(280*time.Second), now)
+		if want := present.Add(-disorder); p.Watermark != want {
+			t.Errorf("watermark %v, want %v", p.Watermark.Time(), want.Time())
+		}
+		// After a restart, the events of the punctual clocks lead it again.
+		p.Restore(p.Watermark, p.Marks())
+		p.arrives("orders", present.Add(5*time.Second), now.Add(20*time.Second))
+		if want := present.Add(5*time.Second - disorder); p.Watermark != want {
+			t.Errorf("watermark %v after the next event, want %v", p.Watermark.Time(), want.Time())
+		}
+	}
+}
+
+func TestAnInstanceWithAFastClockMovesNoWatermarkPastThePresent(t *testing.T) {
+	now := time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
+	p := New(Config{Upstream: []string{"orders"}})
+	mark := table.Mark{Source: "orders", Partitions: 1, WatermarkMs: now.Add(40 * time.Second).UnixMilli()}
+	value, err := mark.MarshalVT()
+	if err == nil {
+		err = p.Mark(value)
+	}
+	if p.Advance(now); err != nil || !p.Watermark.Time().Equal(now) {
+		t.Errorf("watermark %v, %v", p.Watermark.Time(), err)
+	}
+}

@@ -273,7 +273,7 @@ func EngineConfig(cfg *configs.Config, deps core.Deps) (engine.Config, error) {
 		Heartbeat:       cfg.Heartbeat,
 		Idle:            cfg.Watermark.Idle,
 		Disorder:        cfg.Watermark.Disorder,
-		MaxLead:         cfg.MaxFuture + clockSkew,
+		MaxLead:         clockSkew,
 		CatchUp:         clusterCatchUp,
 		CacheBytes:      int(cfg.CacheBytes),
 		LeaveOnStop:     cfg.LeaveOnStop || cfg.Standby,

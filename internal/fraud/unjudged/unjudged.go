@@ -57,8 +57,7 @@ func (f *Facts) Warnings() (all []Warning) {
 		all = append(all, Warning{TimeAhead,
 			fmt.Sprintf("Event time is %s ahead of the clock, so rules with features skip all new events (grace: %s).",
 				short(lead), short(grace)),
-			"Check this machine's clock, fix the producer that dates events in the future, " +
-				"and restart weir with max_future below the grace."})
+			"Check that the clocks of weir's machines are right, and restart weir to set event time back."})
 	}
 	if f.Behind != "" {
 		all = append(all, Warning{Behind, "New events are waiting to be judged: " + f.Behind + ".",

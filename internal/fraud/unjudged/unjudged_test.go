@@ -29,3 +29,14 @@ func TestSkipsAreReportedOnlyWhileRecent(t *testing.T) {
 		t.Errorf("later: got %+v", got)
 	}
 }
+
+func TestAClockThatWasSetBackIsReported(t *testing.T) {
+	none, err := rule.Compile(new(rule.Document))
+	if err != nil {
+		t.Fatal(err)
+	}
+	f := Facts{Now: time.Now(), Watermark: time.Now().Add(2 * time.Hour), Rules: none}
+	if got := f.Warnings(); got[0].Cause != TimeAhead || !strings.Contains(got[0].Fix, "restart weir") {
+		t.Errorf("got %+v", got)
+	}
+}
