@@ -1221,6 +1221,7 @@ type Entry struct {
 	Partial        bool                   `protobuf:"varint,71,opt,name=partial,proto3" json:"partial,omitempty"`                                 // of a delivery: some of the order's items had yet to leave
 	NoLines        bool                   `protobuf:"varint,72,opt,name=no_lines,json=noLines,proto3" json:"no_lines,omitempty"`                  // of an order.updated from a snapshot: it didn't say what the order's lines are
 	Standalone     bool                   `protobuf:"varint,73,opt,name=standalone,proto3" json:"standalone,omitempty"`                           // of a refund: it counts in sales even while its order is unknown
+	InTotals       bool                   `protobuf:"varint,90,opt,name=in_totals,json=inTotals,proto3" json:"in_totals,omitempty"`               // it isn't counted yet, but counts and sums have it while it waits for its order
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1595,6 +1596,13 @@ func (x *Entry) GetStandalone() bool {
 	return false
 }
 
+func (x *Entry) GetInTotals() bool {
+	if x != nil {
+		return x.InTotals
+	}
+	return false
+}
+
 // Breakdown says what an amount is made of. See event.Breakdown.
 type Breakdown struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1944,7 +1952,7 @@ type Cell struct {
 	Quantiles []byte                 `protobuf:"bytes,6,opt,name=quantiles,proto3" json:"quantiles,omitempty"` // metric.Quantiles: DDSketch
 	Top       []*TopEntry            `protobuf:"bytes,7,rep,name=top,proto3" json:"top,omitempty"`             // metric.Top: Space-Saving, greatest first
 	Late      int64                  `protobuf:"varint,8,opt,name=late,proto3" json:"late,omitempty"`          // contributions that came too late to be in the other fields
-	Sessions  []*Session             `protobuf:"bytes,9,rep,name=sessions,proto3" json:"sessions,omitempty"`   // open sessions of one key, sorted by start
+	Sessions  []*Session             `protobuf:"bytes,9,rep,name=sessions,proto3" json:"sessions,omitempty"`   // open and recent sessions of one key, sorted by start
 	Slices    []*Slice               `protobuf:"bytes,10,rep,name=slices,proto3" json:"slices,omitempty"`      // sliding windows: sub-buckets sorted by start
 	Ranged    bool                   `protobuf:"varint,11,opt,name=ranged,proto3" json:"ranged,omitempty"`     // min and max are set
 	// What the metric was when this was counted, see metric.Shape. Both are 0 in cells from before rows said so.
@@ -2907,7 +2915,8 @@ type Session struct {
 	StartMs       int64                  `protobuf:"varint,1,opt,name=start_ms,json=startMs,proto3" json:"start_ms,omitempty"`
 	EndMs         int64                  `protobuf:"varint,2,opt,name=end_ms,json=endMs,proto3" json:"end_ms,omitempty"` // last event; the session closes when the watermark passes end + gap
 	Count         int64                  `protobuf:"varint,3,opt,name=count,proto3" json:"count,omitempty"`
-	Labels        []string               `protobuf:"bytes,4,rep,name=labels,proto3" json:"labels,omitempty"` // label values of the first event
+	Labels        []string               `protobuf:"bytes,4,rep,name=labels,proto3" json:"labels,omitempty"`    // label values of the first event
+	Counted       bool                   `protobuf:"varint,5,opt,name=counted,proto3" json:"counted,omitempty"` // it has closed, and stays for the metric's grace because a late event may join it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2965,6 +2974,13 @@ func (x *Session) GetLabels() []string {
 		return x.Labels
 	}
 	return nil
+}
+
+func (x *Session) GetCounted() bool {
+	if x != nil {
+		return x.Counted
+	}
+	return false
 }
 
 type Slice struct {
@@ -5057,7 +5073,7 @@ const file_rows_proto_rawDesc = "" +
 	"\n" +
 	"session_id\x18\x03 \x01(\tR\tsessionId\x12\x1d\n" +
 	"\n" +
-	"user_agent\x18\x04 \x01(\tR\tuserAgent\"\x81\f\n" +
+	"user_agent\x18\x04 \x01(\tR\tuserAgent\"\x9e\f\n" +
 	"\x05Entry\x12\x17\n" +
 	"\aid_hash\x18\x01 \x01(\x06R\x06idHash\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\rR\x04type\x12\x13\n" +
@@ -5116,7 +5132,8 @@ const file_rows_proto_rawDesc = "" +
 	"\bno_lines\x18H \x01(\bR\anoLines\x12\x1e\n" +
 	"\n" +
 	"standalone\x18I \x01(\bR\n" +
-	"standalone\"\xd5\x01\n" +
+	"standalone\x12\x1b\n" +
+	"\tin_totals\x18Z \x01(\bR\binTotals\"\xd5\x01\n" +
 	"\tBreakdown\x12\x1b\n" +
 	"\ttax_minor\x18\x01 \x01(\x03R\btaxMinor\x12\x17\n" +
 	"\ahas_tax\x18\x02 \x01(\bR\x06hasTax\x12%\n" +
@@ -5236,12 +5253,13 @@ const file_rows_proto_rawDesc = "" +
 	"\bTopEntry\x12\x14\n" +
 	"\x05value\x18\x01 \x01(\tR\x05value\x12\x14\n" +
 	"\x05count\x18\x02 \x01(\x03R\x05count\x12\x14\n" +
-	"\x05error\x18\x03 \x01(\x03R\x05error\"i\n" +
+	"\x05error\x18\x03 \x01(\x03R\x05error\"\x83\x01\n" +
 	"\aSession\x12\x19\n" +
 	"\bstart_ms\x18\x01 \x01(\x03R\astartMs\x12\x15\n" +
 	"\x06end_ms\x18\x02 \x01(\x03R\x05endMs\x12\x14\n" +
 	"\x05count\x18\x03 \x01(\x03R\x05count\x12\x16\n" +
-	"\x06labels\x18\x04 \x03(\tR\x06labels\"H\n" +
+	"\x06labels\x18\x04 \x03(\tR\x06labels\x12\x18\n" +
+	"\acounted\x18\x05 \x01(\bR\acounted\"H\n" +
 	"\x05Slice\x12\x19\n" +
 	"\bstart_ms\x18\x01 \x01(\x03R\astartMs\x12$\n" +
 	"\x04cell\x18\x02 \x01(\v2\x10.weir.table.CellR\x04cell\"\xbd\x01\n" +
