@@ -28,7 +28,7 @@ type Facts struct {
 	Unanswered bool // the entry is a payment.attempted that no other event answers, so far
 	NoTotal    bool // the order's total is unknown, which is not 0
 
-	Only Subset // set when an import is undone
+	Only Subset // set when an import is undone, and for an event that waits for its order
 }
 
 // Subset selects the metrics that facts go into.

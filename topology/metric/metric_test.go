@@ -413,7 +413,7 @@ func FuzzCell(f *testing.F) {
 			_, _ = m.Value(into)
 			_, _ = m.SlidingValue(set.Lookup("orders").Windows[3].Window, into, 0)
 			if m.Session != nil {
-				CloseSessions(into, 1000, m.Session.Gap)
+				CloseSessions(into, 1000, m.Session.Gap, m.Grace)
 			}
 			if err := m.Merge(into, new(table.Cell)); err != nil {
 				t.Fatal(err)

@@ -13,8 +13,9 @@ import (
 
 // A metric with sessions has two sorts of rows. One row a shopper (METRIC/session-30m/1970-01-01T00:00:00Z/SHOPPER) keeps the
 // open sessions; it grows by deltas that hold sessions of single events. When the watermark has passed a session's end by more than
-// the gap, no further event can join it: CloseSessions takes it out, and SessionDelta tells what to add to the metric's ordinary
-// rows, in the windows in which the session ended.
+// the gap, CloseSessions marks it as counted, and SessionDelta tells what to add to the metric's ordinary rows, in the
+// windows in which the session ended. The row keeps it for the metric's grace, so that ReopenSessions can take it back
+// if a late event joins it.
 
 // shopper is what one shopper did since the last drain, in spans that no pause longer than the gap divides. Spans may touch each
 // other: MergeSessions joins them when they are drained.
@@ -102,24 +103,48 @@ func compareSessions(a, b *table.Session) int {
 	return slices.Compare(a.Labels, b.Labels)
 }
 
-// CloseSessions takes the sessions out of the cell that no event after the watermark can join, and returns them.
-func CloseSessions(cell *table.Cell, watermark event.UnixMilli, gap time.Duration) (closed []*table.Session) {
-	open := cell.Sessions[:0:0]
-	for _, s := range cell.Sessions {
-		if closes(s, gap) <= watermark {
-			closed = append(closed, s)
-		} else {
-			open = append(open, s)
+// maxCountedSessions limits the sessions that a shopper's row keeps for late events, because it is one Kafka record.
+const maxCountedSessions = 1000
+
+// CloseSessions marks the open sessions that only a late event can still join as counted, and returns them. It drops
+// the counted ones whose grace has passed.
+func CloseSessions(cell *table.Cell, watermark event.UnixMilli, gap, grace time.Duration) (closed []*table.Session) {
+	kept := cell.Sessions[:0:0]
+	for i, s := range cell.Sessions {
+		if !s.Counted && closes(s, gap) <= watermark {
+			s.Counted, closed = true, append(closed, s)
+		}
+		if !s.Counted || closes(s, gap).Add(grace) > watermark && len(cell.Sessions)-i <= maxCountedSessions {
+			kept = append(kept, s)
 		}
 	}
-	cell.Sessions = open
+	cell.Sessions = kept
 	return closed
 }
 
-// NextClose returns the least watermark at which CloseSessions closes one of the cell's sessions, and false if none is open.
-func NextClose(cell *table.Cell, gap time.Duration) (next event.UnixMilli, ok bool) {
+// ReopenSessions opens the counted sessions that a delta joins or undoes, and returns them as they were counted. Call
+// it before the delta is merged.
+func ReopenSessions(cell, delta *table.Cell, gap time.Duration) (counted []*table.Session) {
 	for _, s := range cell.Sessions {
-		if at := closes(s, gap); !ok || at < next {
+		touches := func(d *table.Session) bool {
+			return max(s.StartMs-d.EndMs, d.StartMs-s.EndMs) <= gap.Milliseconds()
+		}
+		if s.Counted &&
+			(slices.ContainsFunc(delta.Sessions, touches) || slices.ContainsFunc(delta.Undone.GetSessions(), touches)) {
+			s.Counted, counted = false, append(counted, s.CloneVT())
+		}
+	}
+	return counted
+}
+
+// NextClose returns the least watermark at which CloseSessions changes the cell, and false if it has no session.
+func NextClose(cell *table.Cell, gap, grace time.Duration) (next event.UnixMilli, ok bool) {
+	for _, s := range cell.Sessions {
+		at := closes(s, gap)
+		if s.Counted {
+			at = at.Add(grace)
+		}
+		if !ok || at < next {
 			next, ok = at, true
 		}
 	}
@@ -191,7 +216,7 @@ func (s *Set) CellExpiry(key string, cell *table.Cell) (event.UnixMilli, bool) {
 	case !ok || w != nil && w.Fixed():
 		return 0, false
 	case w == nil:
-		at, _ := NextClose(cell, m.Session.Gap)
+		at, _ := NextClose(cell, m.Session.Gap, m.Grace)
 		return at, true
 	case len(cell.Slices) == 0:
 		return 0, true

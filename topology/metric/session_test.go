@@ -91,13 +91,13 @@ func TestASessionClosesWhenNoEventCanJoinIt(t *testing.T) {
 	cell := &table.Cell{Sessions: []*table.Session{
 		{StartMs: 0, EndMs: 10 * minute, Count: 2, Labels: []string{"eu"}}, {StartMs: 100 * minute, EndMs: 100 * minute, Count: 1, Labels: []string{"us"}},
 	}}
-	if at, ok := NextClose(cell, gap); !ok || at != 40*minute+1 {
+	if at, ok := NextClose(cell, gap, 0); !ok || at != 40*minute+1 {
 		t.Fatalf("the first closes at %d", at)
 	}
-	if closed := CloseSessions(cell, 40*minute, gap); len(closed) != 0 {
+	if closed := CloseSessions(cell, 40*minute, gap, 0); len(closed) != 0 {
 		t.Fatalf("closed %v while an order at 40:00 can join", show(closed))
 	}
-	closed := CloseSessions(cell, 40*minute+1, gap)
+	closed := CloseSessions(cell, 40*minute+1, gap, 0)
 	if !slices.Equal(show(closed), []string{"0–600000 ×2 [eu]"}) || len(cell.Sessions) != 1 {
 		t.Fatalf("closed %v, open %v", show(closed), show(cell.Sessions))
 	}

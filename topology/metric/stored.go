@@ -11,10 +11,13 @@ import (
 func CountedEvents(o *table.Order, add func(*Facts)) {
 	var f Facts // one allocation for all events
 	for _, e := range o.Entries {
-		if !e.Counted {
+		if !e.Counted && !e.InTotals {
 			continue
 		}
 		f = Facts{Type: event.Type(e.Type), At: event.UnixMilli(e.AtMs), Order: o, Entry: e, NoTotal: e.NoTotal}
+		if e.InTotals {
+			f.Only = Totals
+		}
 		if o.Counts(e) {
 			add(&f)
 		}

@@ -55,7 +55,7 @@ func (s *Set) UndeclaredExpiry(key string, cell *table.Cell) (event.UnixMilli, b
 	case w.Fixed():
 		return w.End(start).Add(s.keepLike(w)), true
 	case w.Kind == window.Session:
-		at, _ := NextClose(cell, w.Size)
+		at, _ := NextClose(cell, w.Size, 0)
 		return at, true
 	case len(cell.Slices) == 0:
 		return 0, true
