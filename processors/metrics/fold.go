@@ -75,7 +75,7 @@ func (f *fold) step(in *Input, row []byte) error {
 	if err := Step(f.set, cell, row == nil, in, &f.out); err != nil {
 		return fmt.Errorf("%w: %w", errDelta, err)
 	}
-	if err := f.queue(in, f.out.Undone, true); err != nil {
+	if err := errors.Join(f.queue(in, f.out.Deltas, false), f.queue(in, f.out.Undone, true)); err != nil {
 		return err
 	}
 	switch f.out.Outcome {

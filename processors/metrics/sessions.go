@@ -19,7 +19,7 @@ type ended struct{ sums map[sumKey]*table.Cell }
 type sumKey struct {
 	row   string
 	shape metric.Shape
-	sign  int // −1 for the sessions of an undone import
+	sign  int // −1 for sessions that are taken back
 }
 
 // add adds d to its sum. It may retain d.Cell.

@@ -2,6 +2,9 @@ package metrics
 
 import (
 	"fmt"
+	"maps"
+	"math/rand/v2"
+	"strings"
 	"testing"
 
 	"google.golang.org/protobuf/proto"
@@ -104,6 +107,31 @@ metrics: [{name: visits, on: order.created, value: count, session: {by: customer
 		in := &Input{Key: "visits/session-30m/1970-01-01T00:00:00Z/c", Timer: true, Watermark: watermark}
 		if err := f.timer(in, row); err != nil || len(f.ended.sums) != want {
 			t.Errorf("watermark %d: deltas %v, want %d (%v)", watermark, f.ended.sums, want, err)
+		}
+	}
+}
+
+// Late orders lengthen sessions that are already counted, bridge two of them, and move them to another hour or region.
+func TestSessionsAreTheSameInAnyOrderOfArrival(t *testing.T) {
+	for seed := range uint64(40) {
+		rng, late, punctual := rand.New(rand.NewPCG(seed, 0)), newLedger(t), newLedger(t)
+		orders := someOrders(rng, 40, 1, "", "eu", "us")
+		for _, o := range orders {
+			o.CustomerId, o.CreatedAtMs = fmt.Sprint("c", rng.IntN(4)), newYear+rng.Int64N(5*hourMs)
+			punctual.add(o, metric.Everything, 1)
+		}
+		late.watermark = newYear + event.UnixMilli(rng.Int64N(4*hourMs))
+		for _, o := range orders {
+			if late.add(o, metric.Everything, 1); rng.IntN(3) > 0 {
+				late.commit()
+				late.watermark += 3 * minute
+			}
+		}
+		isOther := func(key string, _ metric.Value) bool { return !strings.HasPrefix(key, "sessions/") }
+		got, want := late.values(), punctual.values()
+		maps.DeleteFunc(got, isOther)
+		if maps.DeleteFunc(want, isOther); len(want) == 0 || !maps.EqualFunc(got, want, isAlike) {
+			t.Fatalf("seed %d: late orders give\n%+v, want\n%+v", seed, got, want)
 		}
 	}
 }

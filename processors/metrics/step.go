@@ -65,7 +65,7 @@ type Output struct {
 	Late        int64  // contributions that came too late, also where no row is left to count them
 	Revised     int64  // contributions that came after their window was final, and count
 	Deltas      []metric.Delta
-	Undone      []metric.Delta // what closed sessions of an undone import had added
+	Undone      []metric.Delta // what sessions had added that a late event has joined, or an undo has removed
 }
 
 // Reset makes o ready for the next Step.
@@ -74,8 +74,8 @@ func (o *Output) Reset() { *o = Output{Deltas: o.Deltas[:0]} }
 // Step folds a delta, or a timer, into a row, which is empty if isNew. An error means that bytes of the row or of the delta are
 // damaged; nothing of the row is then to be stored.
 //
-// An event counts as long as its window is kept, however late it comes: the grace only says when a window is called final. An event that
-// comes later than the gap makes a session of its own.
+// An event counts as long as its window is kept, however late it comes: the grace only says when a window is called final. An event
+// joins a session that is already counted until the grace has passed, and makes a session of its own after that.
 func Step(set *metric.Set, row *table.Cell, isNew bool, in *Input, out *Output) error {
 	m := set.MetricOf(in.Key)
 	if in.Timer {
@@ -135,11 +135,19 @@ func Step(set *metric.Set, row *table.Cell, isNew bool, in *Input, out *Output) 
 			return nil
 		}
 	}
+	var reopened []*table.Session
+	if m.Session != nil {
+		reopened = metric.ReopenSessions(row, in.Delta, m.Session.Gap)
+		out.Undone = appendSessionDeltas(nil, m, shape, reopened)
+	}
 	if err := m.Merge(row, in.Delta); err != nil {
 		return fmt.Errorf("merging a delta into row %q: %w", in.Key, err)
 	}
 	if in.Delta.Undone != nil && m.Session != nil {
-		out.Undone = appendSessionDeltas(nil, m, shape, metric.UndoSessions(row, in.Delta.Undone.Sessions))
+		out.Undone = appendSessionDeltas(out.Undone, m, shape, metric.UndoSessions(row, in.Delta.Undone.Sessions))
+	}
+	if len(reopened) > 0 { // with the timer, they would be missing for a transaction
+		closeSessions(m, shape, row, in, out)
 	}
 	if row.Count == 0 && row.Sum == 0 { // subtotals don't cancel out if the shop's zone has changed in between
 		row.Subtotals = nil
@@ -198,9 +206,14 @@ func due(set *metric.Set, m *metric.Metric, row *table.Cell, in *Input, out *Out
 		return
 	}
 	out.Outcome = Closed
-	shape := in.History.RowShape(in.Key, m, row)
-	out.Deltas = appendSessionDeltas(out.Deltas, m, shape, metric.CloseSessions(row, in.Watermark, m.Session.Gap))
+	closeSessions(m, in.History.RowShape(in.Key, m, row), row, in, out)
 	out.Delete = len(row.Sessions) == 0
+}
+
+// closeSessions counts the row's sessions whose gap the watermark has passed.
+func closeSessions(m *metric.Metric, shape metric.Shape, row *table.Cell, in *Input, out *Output) {
+	closed := metric.CloseSessions(row, in.Watermark, m.Session.Gap, m.Grace)
+	out.Deltas = appendSessionDeltas(out.Deltas, m, shape, closed)
 }
 
 // appendSessionDeltas appends what closed sessions add to the rows of their metric.

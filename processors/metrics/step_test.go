@@ -178,6 +178,11 @@ func TestSessionsJoinAndCloseAfterTheirGap(t *testing.T) {
 	p.expect("deleted", p.out.Delete, false)
 	closed := p.out.Deltas[0]
 	p.expect("last timer", p.step(Input{Key: visits, Timer: true, Watermark: noon + 300*minute}), Closed)
+	p.expect("deleted within the grace", p.out.Delete, false)
+	at, _ = Deadline(p.set, visits, p.rows[visits])
+	p.expect("deadline of a counted session", at, noon+(80+24*60)*minute+1)
+	p.step(Input{Key: visits, Timer: true, Watermark: noon + (300+24*60)*minute})
+	p.expect("deltas after the grace", len(p.out.Deltas), 0)
 	p.expect("deleted", p.out.Delete, true)
 
 	far := noon + event.UnixMilli((40 * time.Hour).Milliseconds())

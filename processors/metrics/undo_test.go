@@ -80,7 +80,7 @@ func (l *ledger) addAll(rng *rand.Rand, orders []*table.Order, sign int64, subse
 // commit merges the deltas, and closes the sessions that the watermark has passed.
 func (l *ledger) commit() {
 	l.check(l.counts.Drain(func(key string, cell *table.Cell) error {
-		return l.merge(&Input{Key: key, Delta: cell.CloneVT()})
+		return l.merge(&Input{Key: key, Delta: cell.CloneVT(), Watermark: l.watermark})
 	}))
 	for key, row := range l.table.rows {
 		if strings.HasPrefix(key, "sessions/session-") {
