@@ -125,16 +125,16 @@ features: [{name: tries, on: payment.attempted, key: card, agg: count, method: b
 	s.expect("values sent", values, 1)
 }
 
-func TestDeclineWithoutAnOrderIsObservedAtOnceAndCountedLater(t *testing.T) {
+func TestDeclineWithoutAnOrderIsObservedAndInTheTotalsAtOnce(t *testing.T) {
 	s := newShop(t)
 	s.rules = loadRules(t, `rules: [{id: declined, entity: customer, on: payment.failed, when: "known(card)"}]`)
 	decline := payments(t, "failed p1 A")[0]
 	decline.CustomerID = "payer"
 	s.expect("outcome", s.send(decline), Waiting)
-	s.expect("contributions", len(s.out.Contributions), 0)
+	s.expect("contributions", s.subsets(), "+totals")
 	s.expect("alerts", s.known.alerts(), "declined customer:payer")
 	s.advance(decline.At.Add(unplacedAfter))
-	s.expect("contributions after the wait", len(s.out.Contributions), 1)
+	s.expect("contributions after the wait", s.subsets(), "-totals+all")
 	s.expect("observed after the wait", len(s.out.Observed), 0)
 	s.send(created("o", noon, 2000))
 	s.expect("alerts once the order is known", s.known.alerts(), "declined customer:c1")

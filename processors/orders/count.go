@@ -2,7 +2,6 @@ package orders
 
 import (
 	"slices"
-	"time"
 
 	"weir/topology/event"
 	"weir/topology/metric"
@@ -10,7 +9,7 @@ import (
 )
 
 // count is the last phase. It passes an order's new and retracted events to metrics and rules, and judges the order.
-// Without order.created, new events wait: see unplacedAfter.
+// Without order.created, new events wait: see count_waiting.go.
 func count(o *table.Order, c *change, in *Input, out *Output) {
 	orderID := in.Event.OrderID
 	if !o.Created && !c.isShared {
@@ -181,64 +180,6 @@ func stages(row *table.Order) (set uint32) {
 		set |= StageDelivered
 	}
 	return set
-}
-
-// unplacedAfter is how long a payment or shipment event waits for its order, in event time. By then all sources have
-// been read past the order's time, so there is no order yet. Many checkouts create one only after payment, and an order
-// may predate weir. The event is then counted without the order's facts, and recounted with them if the order arrives.
-const unplacedAfter = time.Minute
-
-// unplacedDue returns the time at which the next event waiting for an unknown order should be counted, or 0 if there is
-// none.
-func unplacedDue(row *table.Order, in *Input) int64 {
-	for _, e := range row.Entries {
-		if !e.Counted && countsWithoutOrder(e, in) {
-			return e.AtMs + unplacedAfter.Milliseconds()
-		}
-	}
-	return 0
-}
-
-func countsWithoutOrder(e *table.Entry, in *Input) bool {
-	t := event.Type(e.Type)
-	return (t.IsPayment() || t.IsShipment()) && !mayRepeatDeleted(e, in)
-}
-
-// mayRepeatDeleted reports whether an imported summary without its order may include money of a deleted order. A
-// summary covers all that came before it, so its own day says little.
-func mayRepeatDeleted(e *table.Entry, in *Input) bool {
-	days := in.imports.GetDeletedDays()
-	return e.Imported && e.Summary && (in.imports.GetUntrackedMs() > 0 || len(days) > 0 && days[0] <= e.AtMs/dayMs)
-}
-
-// observeDeclines shows rules the declined payments of an unknown order at once. Card testers never get as far as an
-// order, and try hundreds of cards in unplacedAfter. Metrics still wait for the order's labels.
-func observeDeclines(row *table.Order, orderID string, in *Input, out *Output) {
-	for _, e := range row.Entries {
-		if in.Rules != nil && event.Type(e.Type) == event.PaymentFailed && !e.Counted && !e.Observed {
-			e.Observed = true
-			observe(row, e, orderID, in, out)
-		}
-	}
-}
-
-// countStandalone counts the standalone refunds of an unknown order at once, because no order is expected for them.
-func countStandalone(row *table.Order, orderID string, in *Input, out *Output) {
-	for _, e := range row.Entries {
-		if e.Standalone && !e.Counted && countsWithoutOrder(e, in) {
-			contribute(row, e, orderID, in, out)
-		}
-	}
-}
-
-// countUnplaced counts the events that have waited unplacedAfter for their order.
-func countUnplaced(row *table.Order, orderID string, in *Input, out *Output) {
-	for _, e := range row.Entries {
-		if !e.Counted && countsWithoutOrder(e, in) && event.UnixMilli(e.AtMs).Add(unplacedAfter) <= in.Watermark {
-			contribute(row, e, orderID, in, out)
-		}
-	}
-	row.NextDueMs = unplacedDue(row, in)
 }
 
 // nextDue returns the earliest time at which any of the row's orders must be checked against the rules again, or 0.

@@ -27,6 +27,7 @@
 //	retract_inferred.go       Events that a custom status stood for.
 //	retract_attempts.go       Payment attempts that are implied by their outcome.
 //	count.go               4. Passes new and retracted events to metrics, also those without an order.
+//	count_waiting.go          Payments and shipments whose order hasn't arrived.
 //	count_rules.go            Passes them to rules, and judges the order. Timer does that again later.
 //
 // The step knows no provider by name. Package provider translates an event's id into traits, and the step reads those.

@@ -9,10 +9,8 @@ import (
 	"weir/topology/table"
 )
 
-// admit turns away what a row cannot take. A row is never older than its retention allows, see expiry, so an event at or before
-// watermark − retention may have been counted in a row that is gone, unless this row knows its order: what was in an earlier one then
-// never counted, for that one did not know it. The same holds for events that were so old under an earlier, shorter retention.
-// For imported events, see imports.go.
+// admit turns away what a row cannot take. That includes an old event which may have been counted in a row that is
+// gone, unless this row knows its order. See imports.go.
 func admit(s *Settings, row *table.Order, in *Input, out *Output) bool {
 	ev := in.Event
 	if ev.ImportedAt != 0 && (!row.Created || row.Creation().GetImported()) {
@@ -21,7 +19,7 @@ func admit(s *Settings, row *table.Order, in *Input, out *Output) bool {
 		}
 	}
 	switch n := len(row.Entries); {
-	case !row.Created && ev.ImportedAt == 0 && ev.At <= expiredTo(s, in):
+	case !row.Created && repeatsExpired(s, in):
 		return out.reject(Expired, fmt.Sprintf(
 			"order unknown, and orders up to %s have expired (orders.retention, now %v); the event is of %s",
 			expiredTo(s, in).Time().Format(time.RFC3339), s.Retention, ev.At.Time().Format(time.RFC3339)))
@@ -32,7 +30,24 @@ func admit(s *Settings, row *table.Order, in *Input, out *Output) bool {
 	case overflows(row, in):
 		return out.reject(Refused, fmt.Sprintf("the order's row would exceed the record size limit of %d bytes", maxRowBytes))
 	}
+	if expired := expiredTo(s, in); !row.Created && ev.ImportedAt == 0 && ev.At <= expired {
+		row.ImportedAtMs = max(row.ImportedAtMs, int64(expired.Add(oldOrdersStay)))
+	}
 	return true
+}
+
+// oldOrdersStay is how long an order stays that arrives after its retention. If it left at once, its payments and the
+// other orders of its day would be refused.
+const oldOrdersStay = 24 * time.Hour
+
+// repeatsExpired reports whether a live event may have been counted in a deleted order. Its age alone doesn't decide,
+// or its fate would depend on whether it arrives before the first watermark.
+func repeatsExpired(s *Settings, in *Input) bool {
+	ev := in.Event
+	if ev.ImportedAt != 0 || ev.At > expiredTo(s, in) {
+		return false
+	}
+	return in.isReplay || whyNotImported(s, in) != "" || ev.Summary && hasDeletedBy(in, int64(ev.At))
 }
 
 // reject says why an event isn't admitted, and returns false.
@@ -136,7 +151,7 @@ func admitReused(s *Settings, row *table.Order, in *Input, out *Output, another 
 		}
 	}
 	switch {
-	case another && ev.ImportedAt == 0 && ev.At <= expiredTo(s, in):
+	case another && repeatsExpired(s, in):
 		return out.reject(Expired, fmt.Sprintf(
 			"newer orders have this id, and orders up to %s have expired (orders.retention, now %v)",
 			expiredTo(s, in).Time().Format(time.RFC3339), s.Retention))

@@ -13,8 +13,8 @@ import (
 	"weir/topology/table"
 )
 
-// An old event without a row may have been counted in a row that is gone. For a live event, its age decides. History
-// is old by nature, so each partition records the days on which its deleted orders had events, and refuses only those.
+// An old event without a row may have been counted in a row that is gone. So each partition records the days on
+// which its deleted orders had events, and refuses only those.
 
 const (
 	dayMs = int64(24 * time.Hour / time.Millisecond)
@@ -134,6 +134,12 @@ func (l *importLog) noteDeleted(p logic.Partition, orders []*table.Order) error 
 		}
 	}
 	return nil
+}
+
+// hasDeletedBy reports whether the partition may have deleted an order that had begun by the given time.
+func hasDeletedBy(in *Input, atMs int64) bool {
+	days := in.imports.GetDeletedDays()
+	return in.imports.GetUntrackedMs() > 0 || len(days) > 0 && days[0] <= atMs/dayMs
 }
 
 // coversDays reports whether one of the spans has all of the given days. See table.Imports.DeletedDays.

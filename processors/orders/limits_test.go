@@ -55,6 +55,7 @@ func TestARowFitsIntoOneRecord(t *testing.T) {
 func TestARowBegunAnewCountsNothingAgain(t *testing.T) {
 	s := newShop(t)
 	s.watermark = noon.Add(s.settings.Retention)
+	s.hasDeleted(noon)
 	s.expect("dispute", s.send(captured("e9", s.watermark, 1, "EUR")), Waiting)
 	s.expect("the order again", s.send(created("e1", noon, 1)), Expired)
 	s.expect("its payment again", s.send(captured("e2", noon, 1, "EUR")), Expired)

@@ -94,7 +94,10 @@ func addSource(p *table.Provenance, source string) {
 func receive(s *Settings, in *Input) *table.Received {
 	ev, at := in.Event, &in.Record
 	r := &table.Received{ImportId: importOf(ev), Topic: at.Topic, Partition: at.Partition, Offset: at.Offset,
-		ArrivedAtMs: int64(at.ArrivedAt), ExpiredMs: int64(expiredTo(s, in))}
+		ArrivedAtMs: int64(at.ArrivedAt)}
+	if repeatsExpired(s, in) { // a replay refuses it if an undo has removed its order
+		r.ExpiredMs = int64(expiredTo(s, in))
+	}
 	if at.Elsewhere > 0 {
 		r.Partition = at.Elsewhere - 1
 	}

@@ -40,7 +40,11 @@ func stepUndo(old *table.Order, orderID string, u *table.Undo, in *Input, out *O
 	count func(*metric.Facts, int64),
 ) (*table.Order, error) {
 	only := func(subset metric.Subset, f *metric.Facts, sign int64) { f.Only = subset; count(f, sign) }
-	row, isExact, err := rebuild(old, u.ImportId, in, func(f *metric.Facts, sign int64) { only(metric.Sketches, f, sign) })
+	row, isExact, err := rebuild(old, u.ImportId, in, func(f *metric.Facts, sign int64) {
+		if f.Only != metric.Totals { // see enterTotals
+			only(metric.Sketches, f, sign)
+		}
+	})
 	if err != nil {
 		return nil, err
 	}

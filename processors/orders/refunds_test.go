@@ -62,6 +62,7 @@ func TestUndatedRefundOfAnOldOrderIsCountedOrRefused(t *testing.T) {
 	}
 	s := newShop(t)
 	s.watermark = noon + 200*day
+	s.hasDeleted(noon)
 	s.expect("without the order", s.send(refund(noon+200*day)), Expired)
 
 	s = newShop(t)

@@ -85,6 +85,7 @@ func TestEarlierOrdersOfAReusedIDExpire(t *testing.T) {
 		s.send(created(fmt.Sprint("e", i), at, 2000))
 	}
 	s.expect("orders within the retention", len(s.row.Earlier), 9)
+	s.hasDeleted(noon)
 	s.expect("redelivery of an expired order", s.send(created("e0", noon, 2000)), Expired)
 	daily := newShop(t)
 	for i := range maxEarlier + 5 {

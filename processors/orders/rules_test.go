@@ -421,5 +421,5 @@ rules: [{id: dear, entity: customer, on: [payment.attempted, payment.failed], wh
 
 // deadlineOf is the deadline of a row that is not encoded.
 func deadlineOf(s *Settings, row *table.Order) event.UnixMilli {
-	return deadline(s, row.LastAtMs, row.NextDueMs)
+	return deadline(s, max(row.LastAtMs, row.ImportedAtMs), row.NextDueMs)
 }

@@ -18,7 +18,7 @@ type Outcome uint8
 const (
 	Applied   Outcome = iota + 1 // it is in the row, and in Contributions where it counts
 	Duplicate                    // its id was applied before: it counts once, but a copy may correct it
-	Waiting                      // it is in the row and will count once its order is there
+	Waiting                      // it is in the row, and counts without its order so far
 	Expired                      // older than the retention and without a row: whether it was counted before cannot be told
 	Refused                      // the row is full
 )
@@ -167,6 +167,7 @@ func stepUntracked(s *Settings, row *table.Order, in *Input, out *Output) {
 	if in.Rules != nil && (outcome.BearsOnFraud(in.Event.Type, in.Event.CancelReason) || mayBeFraud(row)) {
 		before = row.CloneVT()
 	}
+	leaveTotals(row, out)
 	switch {
 	case in.Event.Type.IsLabel():
 		stepLabel(row, in, out)
@@ -175,6 +176,7 @@ func stepUntracked(s *Settings, row *table.Order, in *Input, out *Output) {
 	default:
 		stepEvent(s, row, in, out)
 	}
+	enterTotals(row, in, out)
 	if before != nil && out.Outcome != Expired && out.Outcome != Refused {
 		observeFraud(before, row, in, out)
 	}

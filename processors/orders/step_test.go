@@ -3,6 +3,7 @@ package orders
 import (
 	"bytes"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -28,6 +29,7 @@ type shop struct {
 	rules     *rule.Set
 	watermark event.UnixMilli
 	expired   event.UnixMilli
+	deleted   *table.Imports // nil until an order is deleted
 	offsets   map[string]int64
 	out       Output
 	counted   map[string]int64 // contributions by their facts, signed
@@ -37,6 +39,11 @@ type shop struct {
 
 func newShop(t rapid.TB) *shop {
 	return &shop{t: t, settings: DefaultSettings(), offsets: map[string]int64{}, counted: map[string]int64{}, known: ledger{}}
+}
+
+// hasDeleted makes the shop remember that it has deleted an order of the given time.
+func (s *shop) hasDeleted(at event.UnixMilli) {
+	s.deleted = &table.Imports{DeletedDays: addDays(nil, int64(at)/dayMs-1, int64(at)/dayMs+1)}
 }
 
 func (s *shop) send(ev event.Event) Outcome {
@@ -52,6 +59,9 @@ func (s *shop) send(ev event.Event) Outcome {
 func (s *shop) step(in *Input) Outcome {
 	s.out.Reset()
 	in.Watermark, in.Expired, in.Rules = s.watermark, s.expired, s.rules
+	if in.imports == nil {
+		in.imports = s.deleted
+	}
 	Step(&s.settings, &s.row, in, &s.out)
 	for _, c := range s.out.Contributions {
 		f, e := &c.Facts, c.Facts.Entry
@@ -63,6 +73,15 @@ func (s *shop) step(in *Input) Outcome {
 	s.known.read(s.t, s.out.Findings)
 	s.waiting += s.out.Waiting
 	return s.out.Outcome
+}
+
+// subsets says which metrics the last step has added to or taken from.
+func (s *shop) subsets() (text string) {
+	for _, c := range s.out.Contributions {
+		text += map[int64]string{1: "+", -1: "-"}[c.Sign] +
+			map[metric.Subset]string{metric.Everything: "all", metric.Totals: "totals"}[c.Facts.Only]
+	}
+	return text
 }
 
 func (s *shop) expect(what string, got, want any) {
@@ -92,7 +111,7 @@ func shipped(id string, kind event.Type, at, expected event.UnixMilli) event.Eve
 func TestAPaymentBeforeItsOrderWaitsAndCountsAtItsOwnTime(t *testing.T) {
 	s := newShop(t)
 	s.expect("payment alone", s.send(captured("e1", noon-60_000, 2000, "EUR")), Waiting)
-	s.expect("contributions while it waits", len(s.out.Contributions), 0)
+	s.expect("contributions while it waits", s.subsets(), "+totals")
 	s.expect("waiting", s.waiting, 1)
 	s.expect("order", s.send(created("e2", noon, 2000)), Applied)
 	s.expect("waiting", s.waiting, 0)
@@ -216,6 +235,7 @@ func TestTheFirstExpectedDateOfAShipmentHolds(t *testing.T) {
 func TestWhatCannotBeDeduplicatedIsNotApplied(t *testing.T) {
 	s := newShop(t)
 	s.watermark = noon.Add(s.settings.Retention)
+	s.hasDeleted(noon)
 	s.expect("as old as an expired row", s.send(created("e1", noon, 1)), Expired)
 	s.expect("entries", len(s.row.Entries), 0)
 	s.expect("a moment later", s.send(created("e2", noon+1, 1)), Applied)
@@ -223,10 +243,39 @@ func TestWhatCannotBeDeduplicatedIsNotApplied(t *testing.T) {
 	s.expect("deadline", deadlineOf(&s.settings, &s.row) > s.watermark, true)
 }
 
+func TestAnOrderOfYearsAgoCountsBeforeAndAfterTheFirstWatermark(t *testing.T) {
+	for _, years := range []event.UnixMilli{2, 20, 55} {
+		for _, watermark := range []event.UnixMilli{0, noon} {
+			s, then := newShop(t), noon-years*365*day
+			s.watermark = watermark
+			s.hasDeleted(noon - 200*day)
+			s.expect("the order", s.send(created("e1", then, 1)), Applied)
+			s.expect("it stays for its payment", s.advance(watermark+day/2), false)
+			s.expect("its payment", s.send(captured("e2", then+1, 1, "EUR")), Applied)
+			s.expect("it expires", s.advance(noon+2*day), true)
+		}
+	}
+}
+
+func TestAPaymentIsInTheTotalsBeforeItsOrderArrives(t *testing.T) {
+	early, punctual := newShop(t), newShop(t)
+	early.send(captured("e2", noon+1, 500, "EUR"))
+	stored := 0
+	Counted(&early.row, func(*metric.Facts) { stored++ })
+	early.expect("events in the facts and in a new metric", stored, 1)
+	early.send(captured("e2", noon+1, 500, "EUR"))
+	early.expect("contributions after a duplicate", fmt.Sprint(slices.Collect(maps.Values(early.counted))), "[1]")
+	early.send(created("e1", noon, 500))
+	punctual.send(created("e1", noon, 500))
+	punctual.send(captured("e2", noon+1, 500, "EUR"))
+	early.expect("contributions with the order", fmt.Sprint(early.counted), fmt.Sprint(punctual.counted))
+}
+
 func TestRaisedRetentionBringsNoExpiredOrderBack(t *testing.T) {
 	s := newShop(t)
 	s.watermark, s.expired = noon.Add(s.settings.Retention), noon
 	s.settings.Retention *= 2
+	s.hasDeleted(noon)
 	s.expect("an order that may have expired", s.send(created("e1", noon, 1)), Expired)
 	s.expect("a later one", s.send(created("e2", noon+1, 1)), Applied)
 	s.expect("an earlier one with its id", s.send(elsewhere("e3", noon, 1)), Expired)
