@@ -82,7 +82,7 @@ func nextAnswer(last *answer, r route.Response, s shape, clocks []string, askedA
 		state:     responseState{ETag: r.ETag},
 		isPartial: meta.Partial, isLoading: meta.Loading, isUnsettled: meta.Partial || meta.Loading || meta.Warning != "",
 		fresh: Freshness{Watermark: meta.Watermark, AsOf: meta.AsOf, CaughtUpAt: meta.CaughtUpAt,
-			LagRecords: meta.LagRecords, Partitions: Partitions(meta.Partitions)}}
+			LagRecords: meta.LagRecords, Partitions: Partitions(meta.Partitions), AwaitingOrder: meta.AwaitingOrder}}
 }
 
 // failedAnswer keeps the last body only if the problem may pass.

@@ -323,5 +323,6 @@ func (f *metricFeed) renew(rows []Op, old []string) (keys []string, ops []Op) {
 // FreshnessOf puts a table's progress into a frame's form.
 func FreshnessOf(p query.Progress) Freshness {
 	m := p.Meta()
-	return Freshness{Watermark: m.Watermark, AsOf: m.AsOf, CaughtUpAt: m.CaughtUpAt, LagRecords: m.LagRecords, Partitions: Partitions(m.Partitions)}
+	return Freshness{Watermark: m.Watermark, AsOf: m.AsOf, CaughtUpAt: m.CaughtUpAt, LagRecords: m.LagRecords,
+		Partitions: Partitions(m.Partitions), AwaitingOrder: m.AwaitingOrder}
 }

@@ -124,6 +124,8 @@ type Freshness struct {
 	CaughtUpAt *time.Time `json:"caught_up_at"`
 	LagRecords int64      `json:"lag_records"`
 	Partitions Partitions `json:"partitions"`
+
+	AwaitingOrder int64 `json:"awaiting_order,omitempty"`
 }
 
 // Partitions says how much of the table stands behind an answer.

@@ -95,12 +95,14 @@ type Meta struct {
 	LagRecords int64      `json:"lag_records" doc:"unread records that will affect this response: events, records derived from them, and table rows. Checked every 2 s"`
 	Partitions Partitions `json:"partitions"`
 	Missed     int64      `json:"missed_records,omitempty" doc:"records that were deleted by Kafka or skipped before weir read them, since the tables were created. Totals for those periods are too low; /v1/status lists the topics"`
-	Partial    bool       `json:"partial" doc:"some partitions aren't recovered yet, so their data is missing or dates from before the server restarted; or the table is being rebuilt"`
+	Partial    bool       `json:"partial" doc:"some partitions aren't recovered yet, so their data is missing or dates from before the server restarted; or the table is being rebuilt or filled"`
 	RebuiltAt  *time.Time `json:"rebuilt_at,omitempty" doc:"when the table was rebuilt; earlier data may be missing"`
 	Since      *time.Time `json:"counted_since,omitempty" doc:"when the metric or window started counting, if the range begins earlier; earlier values are missing or too low"`
 	Skipped    int        `json:"skipped_rows,omitempty" doc:"number of damaged rows omitted from this response; see the server log for their keys"`
 	Warning    string     `json:"warning,omitempty" doc:"why recent events are missing: weir is behind, has stopped processing, or can't reach Kafka"`
 	Loading    bool       `json:"loading,omitempty" doc:"its store is still being filled, so don't show its figures"`
+
+	AwaitingOrder int64 `json:"awaiting_order,omitempty" doc:"events without an order_id that aren't counted yet, because they wait for another event to link their payment or shipment to an order"`
 }
 
 // Partitions says how many of the table's partitions stand behind an answer.
@@ -112,7 +114,7 @@ type Partitions struct {
 // Meta puts the progress into an answer's form.
 func (p Progress) Meta() Meta {
 	m := Meta{LagRecords: p.LagRecords + p.Waiting, Partitions: Partitions{p.Present, p.Expected},
-		Partial: p.Present < p.Expected || p.Rebuilding, Missed: p.Missed}
+		Partial: p.Present < p.Expected || p.Rebuilding, Missed: p.Missed, AwaitingOrder: p.AwaitingOrder}
 	if p.RebuiltAt != 0 {
 		m.RebuiltAt = Known(p.RebuiltAt.Time())
 	}

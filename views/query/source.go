@@ -57,6 +57,8 @@ type Progress struct {
 	Missed     int64           // input records that were deleted, or skipped, before the groups could read them
 	RebuiltAt  event.UnixMilli // when the table replaced a deleted one; 0 if it is the original
 	Rebuilding bool            // the stored orders aren't all counted in it yet
+	// AwaitingOrder is how many events aren't in the table because no order is known for their payment or parcel.
+	AwaitingOrder int64
 	// Definitions is what the table's metrics have been; nil while unknown.
 	Definitions *metric.History
 	// Imports says how far imported history reaches, and when the live feed began; nil if nothing was imported.
@@ -105,11 +107,15 @@ func (p Progress) Delay(now time.Time) string {
 
 // Now returns the event time that relative ranges count back from, or 0 if there is none. That is the watermark, except
 // in a shop that has only imported files. Its first import has no watermark until its partitions count as idle, and
-// after any import the watermark takes a while to reach its end, which is rounded up to the hour.
+// then the watermark rests on the last order, which a range up to it would lack. So such a shop is at the end of its
+// imports, which is rounded up to the hour, but never ahead of the clock.
 func (p Progress) Now() event.UnixMilli {
 	end := event.UnixMilli(p.Imports.GetImportedToMs())
-	if p.Imports.GetLiveMs() == 0 && p.Watermark.Add(time.Hour) < end {
-		return end
+	if at := p.CurrentAt(); !at.IsZero() {
+		end = min(end, event.UnixMilli(at.UnixMilli()))
+	}
+	if p.Imports.GetLiveMs() == 0 {
+		return max(p.Watermark, end)
 	}
 	return p.Watermark
 }
