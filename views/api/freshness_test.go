@@ -2,6 +2,7 @@ package api_test
 
 import (
 	"context"
+	"net/url"
 	"strings"
 	"testing"
 	"time"
@@ -76,6 +77,41 @@ func TestEveryAnswerSaysWhyItIsStale(t *testing.T) {
 			want := map[bool]int{false: 200, true: 503}[c.refused]
 			if got := s.get(t, path+"&max_staleness=20s", nil).Code; got != want {
 				t.Errorf("%s: %s with max_staleness: got %d", c.name, path, got)
+			}
+		}
+	}
+}
+
+func TestAnAnswerIsPartialWhileHistoryLoads(t *testing.T) {
+	s := open(t)
+	s.deps.Metrics = progressOf{s.Table, s.orders}
+	s.orders.progress = query.Progress{Present: 8, Expected: 8, CaughtUpAt: noon.Add(time.Hour),
+		Watermark: event.UnixMilli(noon.UnixMilli()), AwaitingOrder: 2}
+	for isLoading, status := range map[bool]int{false: 200, true: 503} {
+		server := s.deps.Server()
+		server.Loading = func(*url.URL) func(query.Meta) bool { return func(query.Meta) bool { return isLoading } }
+		s.Handler = server.Handler(s.deps.Features(server)...)
+		var body struct{ Meta query.Meta }
+		h := s.get(t, "/v1/metrics/orders?window=all", &body).Header()
+		if body.Meta.Partial != isLoading || (h.Get("Weir-Partial") != "") != isLoading ||
+			body.Meta.AwaitingOrder != 2 || h.Get("Weir-Awaiting-Order") != "2" {
+			t.Errorf("loading is %t: %+v, %v", isLoading, body.Meta, h)
+		}
+		if got := s.get(t, "/v1/metrics/orders?window=all&max_staleness=20s", nil); got.Code != status {
+			t.Errorf("loading is %t: max_staleness gives %d %s", isLoading, got.Code, got.Body)
+		}
+	}
+}
+
+func TestARangeUpToNowHasTheLastImportedOrder(t *testing.T) {
+	end := event.UnixMilli(noon.UnixMilli())
+	lastOrder := end.Add(-20 * time.Minute)
+	for clock, want := range map[time.Duration]time.Duration{48 * time.Hour: 0, -time.Minute: -time.Minute} {
+		for _, watermark := range []event.UnixMilli{0, lastOrder} {
+			p := query.Progress{Watermark: watermark, CaughtUpAt: noon.Add(clock),
+				Imports: &table.Imports{ImportedToMs: int64(end)}}
+			if got := p.Now(); got != end.Add(want) {
+				t.Errorf("watermark %d, clock %v: now is %v", watermark, clock, got.Time())
 			}
 		}
 	}

@@ -38,6 +38,7 @@ const (
 	ageHeader       = "Weir-Age" // Age is for caches: it says that an answer is not from the origin
 	partialHeader   = "Weir-Partial"
 	skippedHeader   = "Weir-Skipped-Rows"
+	awaitingHeader  = "Weir-Awaiting-Order"
 	warningHeader   = "Weir-Warning"
 	zoneHeader      = "Weir-Time-Zone"
 )
@@ -115,7 +116,8 @@ func (s *Server) noteAnswer(ctx huma.Context, status string, v any) (any, error)
 		if f := body.FieldByName("Meta"); f.IsValid() && f.CanInterface() {
 			if m, ok := f.Interface().(query.Meta); ok {
 				asked := ctx.URL()
-				if m.Warning, m.Loading = s.doubt(m, asked.Query()), a.isLoading(m); m != f.Interface() {
+				m.Warning, m.Loading = s.doubt(m, asked.Query()), a.isLoading(m)
+				if m.Partial = m.Partial || m.Loading; m != f.Interface() {
 					body = withMeta(body, m)
 					encoded = body.Addr().Interface()
 				}
@@ -168,6 +170,13 @@ func (a *answer) finish(r *http.Request) {
 	}
 	switch {
 	case a.status != http.StatusOK:
+	case a.meta != nil && a.meta.Loading && r.URL.Query().Get("max_staleness") != "":
+		h.Del("Content-Length")
+		h.Del("ETag")
+		h.Set("Retry-After", "1")
+		WriteProblem(a.ResponseWriter, http.StatusServiceUnavailable,
+			"max_staleness: weir is still loading history; omit max_staleness to get the figures so far")
+		return
 	case a.table != nil:
 		h.Del("Content-Length")
 		h.Set("Vary", "Accept")
@@ -207,11 +216,15 @@ func (a *answer) tellFreshness(h http.Header) {
 	if at := a.meta.CurrentAt(); at != nil {
 		h.Set(ageHeader, strconv.Itoa(int(max(0, math.Floor(a.now.Sub(*at).Seconds())))))
 	}
-	if p := a.meta.Partitions; p.Present < p.Expected || a.meta.Partial && a.meta.RebuiltAt != nil {
+	if p := a.meta.Partitions; p.Present < p.Expected || a.meta.Loading ||
+		a.meta.Partial && a.meta.RebuiltAt != nil {
 		h.Set(partialHeader, strconv.Itoa(p.Present)+"/"+strconv.Itoa(p.Expected))
 	}
 	if text := a.meta.Warning; text != "" && !slices.Contains(h.Values(warningHeader), text) {
 		h.Add(warningHeader, text)
+	}
+	if n := a.meta.AwaitingOrder; n > 0 {
+		h.Set(awaitingHeader, strconv.FormatInt(n, 10))
 	}
 	if a.meta.Skipped > 0 {
 		h.Set(skippedHeader, strconv.Itoa(a.meta.Skipped))
