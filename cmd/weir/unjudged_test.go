@@ -186,17 +186,15 @@ func TestUnjudgedWarningsEndWithTheirCause(t *testing.T) {
 	s := startBlindShop(t, "max_future: 3h\n")
 	defer s.stop()
 	s.send(datedOrder("before", 0), datedOrder("future", 2*time.Hour))
-	s.wantWarning("time_ahead", "ahead of the clock", assessment.FallbackUnjudged)
-	s.send(datedOrder("during", 0))
-	s.wantAnswer("during", assessment.Review, false)
-
-	s.rules("apply", s.file("rules.yaml", "defaults: {grace: 4h}"+unjudgedRules))
-	s.wantWarning("", "", "")
-	s.send(datedOrder("after", 0))
+	s.wait("there is no watermark", func() bool { return s.metaOfOrders().Watermark != nil })
+	s.send(datedOrder("after", 0)) // an event from the future makes no other one late
 	s.wantAnswer("after", assessment.Approve, true)
-	s.wantAnswer("during", assessment.Review, false)
+	s.wantWarning("", "", "")
 
 	s.rules("disable", "orders", "tries")
 	s.wantWarning("no_rules", "No rule is live", assessment.FallbackUnjudged)
 	s.wantAnswer("after", assessment.Approve, false)
+
+	s.rules("enable", "orders", "tries")
+	s.wantWarning("", "", "")
 }

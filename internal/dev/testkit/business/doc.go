@@ -12,4 +12,5 @@
 //	woocommerce.go  likewise for WooCommerce
 //	stripe.go       likewise for Stripe
 //	exports.go      likewise for their exports
+//	rush.go         a few hours in weir's own format, from clocks that are off, and their oracle
 package business
