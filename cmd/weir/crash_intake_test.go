@@ -41,7 +41,7 @@ func lastEvents(t *testing.T, events [][]byte) (last [][]byte) {
 	}
 	at := end.Add(25 * time.Hour).Format(time.RFC3339)
 	for i := range 300 {
-		for _, kind := range []string{"order.updated", "payment.attempted", "shipment.in_transit"} {
+		for _, kind := range []string{"order.updated", "payment.voided", "shipment.in_transit"} {
 			last = append(last, fmt.Appendf(nil, `{"id":"last-%s","type":"%s","time":"%s","order_id":"last-%d"}`,
 				kind, kind, at, i))
 		}

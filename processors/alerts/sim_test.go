@@ -41,6 +41,7 @@ func newCluster(t *testing.T, cfg sim.Config, rules ...*rule.Rule) *sim.Cluster 
 		byID[r.ID] = r
 	}
 	load := func() ruleSet { return ruleSet{func(id string) *rule.Rule { return byID[id] }, 24 * time.Hour} }
+	cfg.Start = start.Time().AddDate(1, 0, 0) // no watermark passes the clock
 	c, err := sim.New(cfg,
 		sim.Group{Name: "teller", Inputs: []string{said}, Sources: []string{said}, MarkTopics: []string{topology.Findings},
 			New: func() logic.Processor { return teller{} }},

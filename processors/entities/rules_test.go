@@ -131,7 +131,8 @@ func TestFindingsAreThoseOfAnInOrderRun(t *testing.T) {
 	for seed := range uint64(12) {
 		facts := history(seed, 400)
 		want := inOrder(t, set, facts)
-		cfg := sim.Config{Seed: seed, Partitions: 1 + int32(seed%4), Instances: 1 + int(seed%3)}
+		cfg := sim.Config{Seed: seed, Partitions: 1 + int32(seed%4), Instances: 1 + int(seed%3),
+			Start: facts[0].At.Time().AddDate(1, 0, 0)} // no watermark passes the clock
 		if seed%2 == 1 {
 			cfg.AbortChance, cfg.CrashChance, cfg.RebalanceChance = 0.1, 0.05, 0.1
 		}

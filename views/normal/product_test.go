@@ -89,7 +89,7 @@ func (p *product) commit(watermark time.Time) {
 	}
 	p.pending = p.pending[:0]
 	// In a live shop, the clock moves the watermark of a quiet topic. Here, events do that no watched metric counts.
-	for _, kind := range []string{"order.updated", "payment.attempted", "shipment.in_transit"} {
+	for _, kind := range []string{"order.updated", "payment.voided", "shipment.in_transit"} {
 		id := fmt.Sprint("tick-", watermark.Unix())
 		events = append(events, map[string]any{"id": id, "type": kind, "time": watermark, "order_id": id,
 			"payment_id": id, "shipment_id": id})

@@ -207,7 +207,7 @@ func (p *player) feed(t testing.TB, records []sim.Record) error {
 // Those of optional streams are about nobody and nothing.
 const tickPrefix = "tick-"
 
-var tickTypes = []event.Type{event.OrderUpdated, event.PaymentAttempted, event.ShipmentInTransit}
+var tickTypes = []event.Type{event.OrderUpdated, event.PaymentVoided, event.ShipmentInTransit}
 
 // advance gives every stream of every partition an event at the time, which moves all watermarks there.
 func (p *player) advance(t testing.TB, d *datadriven.TestData) error {

@@ -102,7 +102,7 @@ func advance(t fatal, w *Weir, at int64) {
 // ticks are events on every stream of every partition that count nowhere before time goes on.
 func ticks(at int64) (facts []fact) {
 	for i := range 300 { // enough keys to reach all of 8 partitions
-		for _, kind := range []string{"order.updated", "payment.attempted", "shipment.in_transit"} {
+		for _, kind := range []string{"order.updated", "payment.voided", "shipment.in_transit"} {
 			facts = append(facts, fact{id: kind, kind: kind, order: fmt.Sprint("tick", i), at: at, amount: -1})
 		}
 	}
@@ -207,7 +207,7 @@ func compareSessions(t fatal, want *oracle, cells map[string]*table.Cell) {
 	type sum struct{ count, length, longest int64 }
 	var got, expected sum
 	for key, c := range cells {
-		if strings.HasPrefix(key, "buying_sessions/session") {
+		if slices.ContainsFunc(c.Sessions, func(s *table.Session) bool { return !s.Counted }) {
 			t.Fatalf("a session is still open: %s", key)
 		}
 		if strings.HasPrefix(key, "buying_sessions/1d/") {
