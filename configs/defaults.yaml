@@ -100,7 +100,7 @@ orders:
 # Expired orders move to an archive, without cards, devices, addresses and free text.
 facts:
   retention: 1100d              # 0: no archive
-  keep_customers: false         # true keeps customer ids and guests' email hashes, for cohorts
+  keep_customers: true          # false drops customer ids and guests' email hashes, so returning customers count as new
 
 # Events without an order_id wait until another event links their payment or shipment to an order.
 aliases:

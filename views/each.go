@@ -54,7 +54,7 @@ func (t decoded[R]) Page(ctx context.Context, from derived.Key, fn func(derived.
 	if ctx.Err() != nil || int(from.Partition) >= len(states) { // a rebuilt table may have fewer partitions
 		return next, ctx.Err()
 	}
-	keys, values, err := t.awaitPage(ctx, from.Partition, from.ID)
+	keys, values, err := t.awaitPage(ctx, from.Partition, max(from.ID, "\x01")) // after the reserved rows
 	if err != nil {
 		return next, &query.NotReadyError{Table: t.table, Why: err.Error()}
 	}

@@ -15,8 +15,8 @@ import (
 type Archive struct {
 	Retention     time.Duration // after an order's last event; with 0, the group only notes that orders are missing
 	KeepCustomers bool
-	// These mark the settings that nobody has set. See Widened.
-	RetentionIsDefault, KeepCustomersIsDefault bool
+	// RetentionIsDefault is true if nobody has set it. See Widened.
+	RetentionIsDefault bool
 	// EmptyAt is a wall-clock time at which the topic had no records, or 0. Whatever was archived before is lost.
 	EmptyAt event.UnixMilli
 	// OrdersSince, if set, returns the time before which metrics have orders that the group never saw, as in the demo.
@@ -24,6 +24,8 @@ type Archive struct {
 	// OnWatermark, if set, is called before each commit on the instance that has the first partition, with that
 	// partition's note. The note is empty until the partition has had events.
 	OnWatermark func(event.UnixMilli, ArchiveNote)
+	// ShelvedAt, if set, returns the value for that note's field, or 0 to leave it.
+	ShelvedAt func() event.UnixMilli
 }
 
 // Widened returns the settings in effect. A default never keeps less than the value that was last set, or a single
@@ -32,10 +34,14 @@ func (a Archive) Widened(last ArchiveNote) Archive {
 	if a.RetentionIsDefault {
 		a.Retention = max(a.Retention, last.Retention)
 	}
-	if a.KeepCustomersIsDefault {
-		a.KeepCustomers = last.KeepCustomers
-	}
 	return a
+}
+
+// archiveSettings returns the settings in effect in a partition.
+func (g *processor) archiveSettings(p logic.Partition) (Archive, error) {
+	stored, err := p.Get(ArchiveNoteKey)
+	note, _ := ParseArchiveNote([]byte(ArchiveNoteKey), stored)
+	return g.Archive.Widened(note), err
 }
 
 // withSettings returns a note that remembers the settings that were set.
@@ -43,16 +49,17 @@ func (n ArchiveNote) withSettings(a *Archive) ArchiveNote {
 	if a.Retention > 0 && !a.RetentionIsDefault {
 		n.Retention = a.Retention
 	}
-	if a.Retention > 0 && !a.KeepCustomersIsDefault {
-		n.KeepCustomers = a.KeepCustomers
+	if a.Retention == 0 { // this empties the shelf
+		n.ShelvedAt = 0
 	}
 	return n
 }
 
 // Expired reports whether an archived order is past the retention, and returns the end of the day of its last event.
+// The retention of an imported order starts with its import.
 func (a *Archive) Expired(o *table.Order, watermark event.UnixMilli) (end event.UnixMilli, expired bool) {
 	end = event.UnixMilli((o.LastAtMs/dayMs + 1) * dayMs)
-	return end, a.Retention == 0 || end.Add(a.Retention) <= watermark
+	return end, a.Retention == 0 || max(end, event.UnixMilli(o.ImportedAtMs)).Add(a.Retention) <= watermark
 }
 
 // archiveLog is a partition's copy of its row at ArchiveNoteKey.
@@ -139,6 +146,7 @@ func (s *shard) retire(g *processor, p logic.Partition, id string, deleted []*ta
 		if !slices.ContainsFunc(o.Entries, (*table.Entry).GetCounted) {
 			continue
 		}
+		o.ImportedAtMs = all[len(all)-1].ImportedAtMs // only the row itself has it
 		kept := Archived(o, settings.KeepCustomers)
 		if end, expired := settings.Expired(kept, p.Watermark()); expired {
 			next.KeptSince = max(next.KeptSince, end)
@@ -148,7 +156,14 @@ func (s *shard) retire(g *processor, p logic.Partition, id string, deleted []*ta
 		if err != nil {
 			return err
 		}
-		p.Emit(topology.Archive, ArchiveKey(id, o, all[i+1:]), value, nil)
+		p.Emit(topology.Archive, ArchiveKey(id, o, all[i+1:]), value, shelvedHeaders)
+		// Alone in its row, an order would hide another with the same time from the facts.
+		isTwin := func(other *table.Order) bool { return other != o && other.CreatedAtMs == o.CreatedAtMs }
+		if o.Created && !slices.ContainsFunc(all, isTwin) {
+			if err := shelve(p, id, Shelved(o, settings.KeepCustomers)); err != nil {
+				return err
+			}
+		}
 	}
 	if next == s.archive.note {
 		return nil
@@ -173,10 +188,26 @@ func (g *processor) checkArchive(tx logic.Transaction) error {
 			}
 		}
 		if p.Number() == 0 && g.Archive.OnWatermark != nil {
+			if err := s.noteShelved(g, p); err != nil {
+				return err
+			}
 			g.Archive.OnWatermark(p.Watermark(), s.archive.note)
 		}
 	}
-	return nil
+	return g.tidyShelves(tx)
+}
+
+func (s *shard) noteShelved(g *processor, p logic.Partition) error {
+	next := s.archive.note
+	if g.Archive.ShelvedAt == nil || next.Written == 0 || g.Archive.ShelvedAt() <= next.ShelvedAt {
+		return nil
+	}
+	if err := s.settle(g, p); err != nil {
+		return err
+	}
+	next = s.archive.note
+	next.ShelvedAt = g.Archive.ShelvedAt()
+	return s.archive.save(g, p, next)
 }
 
 func (s *shard) updateArchiveNote(g *processor, p logic.Partition, since event.UnixMilli) error {

@@ -41,6 +41,7 @@ func newArchivingShop(t *testing.T, config sim.Config, archive *Archive) *archiv
 		s.running.Archive = archive
 		return s.running
 	}
+	g.Inputs = append(slices.Clip(g.Inputs), topology.Forwarded)
 	config.Start = lines.Day.AddDate(1, 0, 0)
 	s.cluster, err = sim.New(config, g)
 	s.must(err)
@@ -182,7 +183,7 @@ func TestArchiveKeepsOnlyImpersonalText(t *testing.T) {
 
 func TestDefaultsNeverNarrowTheArchive(t *testing.T) {
 	const short, long = 24 * time.Hour, 400 * 24 * time.Hour
-	defaults := Archive{Retention: short, RetentionIsDefault: true, KeepCustomersIsDefault: true}
+	defaults := Archive{Retention: short, RetentionIsDefault: true, KeepCustomers: true}
 	s := newArchivingShop(t, sim.Config{}, nil)
 	for i, start := range []struct {
 		Archive

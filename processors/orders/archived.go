@@ -18,8 +18,8 @@ import (
 // A record of the archive has the key CREATED/ID, where CREATED is in Unix milliseconds, and a table.Order as its
 // value. Where that isn't unique, the key is CREATED.EVENT/ID, with the time and hash of the first event.
 
-// ArchiveKey returns an order's key, given the later orders with its id. Events that arrive after their order has
-// expired have a row without a creation time, so they never overwrite the order.
+// ArchiveKey returns an order's key, given the later orders with its id. Events without an order have a row
+// without a creation time, so they never overwrite one.
 func ArchiveKey(id string, o *table.Order, later []*table.Order) string {
 	isTwin := func(other *table.Order) bool { return other.CreatedAtMs == o.CreatedAtMs }
 	if o.Created && !slices.ContainsFunc(later, isTwin) {
@@ -54,6 +54,7 @@ func Archived(o *table.Order, keepCustomer bool) *table.Order {
 		CapturedMinor: o.CapturedMinor, RefundedMinor: o.RefundedMinor, PaidAtMs: o.PaidAtMs,
 		DispatchedAtMs: o.DispatchedAtMs, DeliveredAtMs: o.DeliveredAtMs, CancelledAtMs: o.CancelledAtMs,
 		Items: o.Items, Current: o.Current, Revisions: o.Revisions, Terms: o.Terms, Store: o.Store, Number: o.Number,
+		ImportedAtMs: o.ImportedAtMs,
 	}
 	if len(o.Current)+len(o.Revisions) > 0 {
 		a.CurrentSinceMs, a.CurrentUpdatesMs = o.CurrentSince(), o.CurrentUpdatesMs
@@ -169,9 +170,11 @@ type ArchiveNote struct {
 	Days    int64           `json:"days,omitempty"`    // how many of table.Imports.DeletedDays the note accounts for
 	Written event.UnixMilli `json:"written,omitempty"` // wall clock
 
-	// The settings as they were last set. Only the table's notes have them.
-	Retention     time.Duration `json:"retention,omitempty"`
-	KeepCustomers bool          `json:"keep_customers,omitempty"`
+	// Retention is the setting as it was last set. Only the table's notes have it.
+	Retention time.Duration `json:"retention,omitempty"`
+	// ShelvedAt is the wall-clock time up to which the shelf has been sent the records that it may lack. Only the note
+	// of the table's first partition has it.
+	ShelvedAt event.UnixMilli `json:"shelved_at,omitempty"`
 }
 
 // ParseArchiveNote decodes a record of the orders table or the archive, and reports whether it is a note.

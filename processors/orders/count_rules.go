@@ -139,7 +139,7 @@ const maxRaisedBytes = 64 << 10
 // an order, so an order that only an import has created isn't judged at all. Nor is a payment's own order whose total
 // only a history has lowered to the capture: that makes it paid, long after its deadlines.
 func judge(row *table.Order, orderID string, in *Input) (hits []rule.Hit, due event.UnixMilli) {
-	if in.Rules == nil || !row.Created || !in.Rules.JudgesOrders() {
+	if in.Rules == nil || !row.Created || !in.Rules.JudgesOrders() || IsRecalled(row) {
 		return nil, 0
 	}
 	lowersTotal := func(e *table.Entry) bool {

@@ -65,6 +65,8 @@
 //	deadline.go    when a row needs its timer
 //	archive.go     writes deleted orders to weir-archive, and notes which are missing there
 //	archived.go    the records of that topic; pure
+//	recall.go      brings an archived order back for a late event; pure
+//	shelf.go       the rows that keep archived orders for that
 //	collect.go     combines what a transaction sends, until its commit
 //	counting.go    which metrics each partition's orders count in; fill.go: counts known orders in new ones
 //	outbox.go      observations of one transaction, sorted by entity at its commit

@@ -17,6 +17,10 @@ import (
 // the order's facts, amounts and events. An order whose id names the customer moves to another id.
 func Erase(metrics *metric.Current) erasure.Rewrite {
 	return func(p logic.Partition, r *erasure.Request, key string, stored []byte) (string, []byte, error) {
+		if logic.IsShelved(key) {
+			next, err := eraseShelved(r, stored)
+			return key, next, err
+		}
 		next, err := erase(r, metrics.Load(), stored)
 		if n := r.RenameOf(key); n != nil && err == nil {
 			return renameRow(p, n, next)

@@ -14,7 +14,6 @@ func (g *processor) KeepsMarksFor(p logic.Partition) (time.Duration, error) {
 	if g.Archive == nil {
 		return g.Settings.Retention, nil
 	}
-	stored, err := p.Get(ArchiveNoteKey)
-	note, _ := ParseArchiveNote([]byte(ArchiveNoteKey), stored)
-	return max(g.Settings.Retention, g.Archive.Widened(note).Retention), err
+	archive, err := g.archiveSettings(p)
+	return max(g.Settings.Retention, archive.Retention), err
 }

@@ -17,7 +17,7 @@ const (
 
 // Busy implements logic.Busy.
 func (g *processor) Busy() bool {
-	return g.fills.Load() || g.unjudged.Load() || g.unnoted.Load() || g.undoes.Load()
+	return g.fills.Load() || g.unjudged.Load() || g.unnoted.Load() || g.undoes.Load() || g.untidy.Load()
 }
 
 // Assigned implements logic.Busy.

@@ -33,7 +33,7 @@ func identify(s *Settings, row *table.Order, in *Input, out *Output) (change, bo
 		} else {
 			c.order, c.entry = copyOf(row, ev, c.id)
 		}
-		return c, c.entry != nil && !overflows(row, in)
+		return c, c.entry != nil && !wasArchived(c.entry) && !overflows(row, in)
 	}
 	if len(row.Earlier) > 0 || ev.Type == event.OrderCreated && row.Created && isAnother(row, ev) {
 		forget(s, row, in.Watermark, out)
@@ -156,7 +156,13 @@ func isOtherStoresEvent(o *table.Order, e *table.Entry, ev *event.Event) bool {
 	if store == "" && !event.Type(e.Type).IsPayment() { // it was stored before its store was known
 		store = o.Store
 	}
-	return differ(store, ev.Store) && int64(ev.At) != e.AtMs && (ev.Type != event.PaymentRefunded || ev.RefundID == "")
+	isAlike := int64(ev.At) == e.AtMs
+	if ev.Type == event.OrderCreated {
+		isAlike = isAlike && !isOtherPurchase(o, ev)
+	} else if ev.Type.IsPayment() {
+		isAlike = isAlike && statedAmount(e) == ev.AmountMinor
+	}
+	return differ(store, ev.Store) && !isAlike && (ev.Type != event.PaymentRefunded || ev.RefundID == "")
 }
 
 // isOtherSendersEvent reports whether an event is about another payment or parcel than the stored one with its id. Ids
@@ -186,7 +192,7 @@ func isRetimed(row *table.Order, e *table.Entry, ev *event.Event) bool {
 
 // isResend reports whether ev repeats e, which has the same time, under a different id, as a resent webhook may. Two
 // captures or refunds of the same amount on the same payment at the same instant count as one, unless their capture or
-// refund ids differ. So do two dispatches or deliveries of the same parcel.
+// refund ids differ, or isOtherRefund says so. So do two dispatches or deliveries of the same parcel.
 func isResend(e *table.Entry, ev *event.Event) bool {
 	switch {
 	case e.EventType() != ev.Type:
@@ -213,11 +219,18 @@ func extendsID(e *table.Entry, ev *event.Event) bool {
 	return has(e, provider.MayLackTime) && strings.HasPrefix(ev.ID, e.EventId+":")
 }
 
-// isOtherRefund reports whether ev is a provider's refund, and e one with another event id that earlier versions stored
-// without its refund id.
+// isOtherRefund reports whether only their event ids tell two refunds apart, and do. That is so if neither has a refund
+// id, unless they are from two exports, and if earlier versions stored a provider's refund without its id. See
+// undoResent for the limit.
 func isOtherRefund(e *table.Entry, ev *event.Event) bool {
-	return ev.Type == event.PaymentRefunded && ev.SnapshotAt != 0 && ev.RefundID != "" && e.PartId == "" &&
-		e.EventId != ev.ID
+	if ev.Type != event.PaymentRefunded || e.PartId != "" || e.EventId == ev.ID {
+		return false
+	}
+	if ev.RefundID != "" {
+		return ev.SnapshotAt != 0
+	}
+	return isUnnamedRefund(e) && provider.NameOf(ev.ID) == "" &&
+		(!e.Imported || e.SnapshotAtMs == int64(cmp.Or(ev.SnapshotAt, ev.ImportedAt)))
 }
 
 // copyOf returns the stored event that a duplicate is a copy of, and its order, or nil if the two can't differ. Among
@@ -243,8 +256,8 @@ func copyOf(row *table.Order, ev *event.Event, id uint64) (*table.Order, *table.
 }
 
 // Some shops restart their order numbers, so one id can refer to several orders over time. The row holds the newest of
-// them, and keeps the others in row.Earlier. A second order.created starts a new order if it has a different customer
-// or store, or is at least reusedAfter away from the first. Otherwise it is a correction.
+// them, and keeps the others in row.Earlier. A second order.created starts a new order if it is another customer's
+// or store's, or is at least reusedAfter away from the first. Otherwise it is a correction.
 const (
 	reusedAfter = 14 * 24 * time.Hour
 	// reusedSoonest is the shortest time in which an id can be reused by a cash register that restarts its numbers
@@ -266,7 +279,8 @@ func isAnother(row *table.Order, ev *event.Event) bool {
 		return distance(row, ev) >= reusedAfter || distance(row, ev) >= reusedSoonest && !isSame
 	}
 	if row.CustomerId != "" && ev.CustomerID != "" && row.CustomerId != ev.CustomerID {
-		return true
+		// At the same time and for the same total, it is the same order of a guest who has opened an account.
+		return int64(ev.At) != row.CreatedAtMs || !hasHadTotal(row, ev.AmountMinor, ev.Currency)
 	}
 	return distance(row, ev) >= reusedAfter
 }
@@ -282,7 +296,14 @@ func distance(row *table.Order, ev *event.Event) time.Duration {
 
 // isOtherStoresOrder reports whether an order.created is that of another store than the order's.
 func isOtherStoresOrder(o *table.Order, ev *event.Event) bool {
-	return differ(o.Store, ev.Store) && int64(ev.At) != o.CreatedAtMs
+	return differ(o.Store, ev.Store) && (int64(ev.At) != o.CreatedAtMs || isOtherPurchase(o, ev))
+}
+
+// isOtherPurchase reports whether an order.created has both another total and another customer than an order.
+func isOtherPurchase(o *table.Order, ev *event.Event) bool {
+	known := cmp.Or(o.CustomerId, o.EmailHash)
+	isOthers := differ(known, cmp.Or(ev.CustomerID, ev.EmailHash)) || differ(o.EmailHash, ev.EmailHash)
+	return isOthers && !table.IsStandIn(known) && ev.HasAmount && !hasHadTotal(o, ev.AmountMinor, ev.Currency)
 }
 
 // orderFor returns which of the orders with a reused id an event is for, or nil if it starts a new one. Except for an

@@ -23,6 +23,9 @@ func admit(s *Settings, row *table.Order, in *Input, out *Output) bool {
 		return out.reject(Expired, fmt.Sprintf(
 			"order unknown, and orders up to %s have expired (orders.retention, now %v); the event is of %s",
 			expiredTo(s, in).Time().Format(time.RFC3339), s.Retention, ev.At.Time().Format(time.RFC3339)))
+	case mayRepeatArchived(s, row, in):
+		return out.reject(Expired, "it may have been counted before: the archive has such an event of this order, "+
+			"but not its id")
 	case n >= s.MaxEntries:
 		return out.reject(Refused, fmt.Sprintf("the order already has the maximum of %d events", n))
 	case n >= s.MaxWaiting && !row.Created && ev.Type != event.OrderCreated:

@@ -28,6 +28,7 @@ func merge(row *table.Order, c *change, in *Input, out *Output) bool {
 		anonymize(c.order, ev, pseudonymOf(ev.OrderID)) // it may repeat a value that the order has just lost
 	}
 	keepErased(c.order, ev)
+	keepArchived(c.order, ev)
 	isReviewed := c.isCopy && review(row, c, in, out)
 	isChanged := !c.isCopy || mergeDuplicate(row, c, in, out) || strips
 	if !c.isCopy {

@@ -59,6 +59,14 @@ func (o *openRow) load(p logic.Partition, key string) (*table.Order, error) {
 	return &o.row, nil
 }
 
+// reload returns the open row after it has been replaced in the table. The current input stays where it is.
+func (o *openRow) reload(p logic.Partition) (*table.Order, error) {
+	key, next := o.key, o.unsaved
+	o.drop()
+	o.first, o.unsaved = next, next
+	return o.load(p, key)
+}
+
 // keep records that the current input (see openRow.next) has been applied to the row.
 func (o *openRow) keep() { o.unsaved++ }
 

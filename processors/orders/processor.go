@@ -40,6 +40,7 @@ type processor struct {
 	unjudged atomic.Bool  // a scan after a rule change is pending
 	undoes   atomic.Bool  // the undoing of an import may be pending
 	unnoted  atomic.Bool  // the notes on the archive have to be checked
+	untidy   atomic.Bool  // a pass over a shelf is under way
 	assigned atomic.Int64 // incremented whenever the shards' cached state may be stale
 }
 
@@ -52,6 +53,7 @@ type shard struct {
 	imports      importLog
 	undos        undoLog
 	archive      archiveLog
+	tidying      tidying
 	importedAt   event.UnixMilli // the watermark at which this transaction counted history; 0 if it didn't
 	historyAt    event.UnixMilli // wall time of the last event that was late on purpose
 	observed     outbox
@@ -162,6 +164,9 @@ func (g *processor) apply(p logic.Input, r *logic.Record, s *shard) error {
 	if g.isStatus(r) {
 		return g.applyStatus(p, r, s)
 	}
+	if g.isShelve(r) {
+		return g.applyShelve(p, r, s)
+	}
 	if g.isUndo(r) {
 		return g.applyUndo(p, r, &s.undos)
 	}
@@ -229,6 +234,12 @@ func (g *processor) apply(p logic.Input, r *logic.Record, s *shard) error {
 	in.Attributes = s.readsAttributes(in.Rules)
 	if in.wasErased, err = wasErased(p, ev); err != nil {
 		return err
+	}
+	if row, err = g.recall(p, s, r.Key, row, in); err != nil {
+		return err
+	} else if row == nil {
+		p.Count(CounterDuplicates, 1)
+		return nil
 	}
 	s.out.Reset()
 	if err := g.safely(r, func() { Step(&g.Settings, row, in, &s.out) }); err != nil {

@@ -21,7 +21,7 @@ func involvesUndoing(e *table.Entry) bool {
 		event.OrderRestored:
 		return true
 	case event.PaymentRefunded:
-		return isUndatedRefund(e) || isFromProcessor(e) || processorOf(e) != ""
+		return isUndatedRefund(e) || isFromProcessor(e) || processorOf(e) != "" || isUnnamedRefund(e)
 	case event.OrderCancelled:
 		return onlyReportsCancelled(e)
 	case event.PaymentCaptured:
@@ -59,7 +59,7 @@ type effect struct {
 func applyUndoing(row *table.Order, out *Output) {
 	effects := make([]effect, len(row.Entries))
 	for i, e := range row.Entries {
-		countsElsewhere := e.Moved || isRefundDetails(e)
+		countsElsewhere := e.Moved || isRefundDetails(e) || e.Undone && isSettled(e)
 		effects[i] = effect{undone: countsElsewhere, superseded: countsElsewhere, amountMinor: e.AmountMinor}
 	}
 	undoInferred(row.Entries, effects)
@@ -67,6 +67,7 @@ func applyUndoing(row *table.Order, out *Output) {
 	undoRepeated(row.Entries, effects)
 	undoSecondHand(row.Entries, effects)
 	undoUncaptured(row.Entries, effects)
+	undoResent(row.Entries, effects)
 	undoReplaced(row.Entries, effects)
 	undoCancellations(row.Entries, effects)
 	undoReviews(row.Entries, effects)
@@ -77,6 +78,11 @@ func applyUndoing(row *table.Order, out *Output) {
 	undoFailed(row.Entries, effects, event.PaymentCaptureFailed, event.PaymentCaptured)
 	undoFailed(row.Entries, effects, event.PaymentRefundFailed, event.PaymentRefunded)
 	allocateSummaries(row.Entries, effects)
+	for i, e := range row.Entries {
+		if isSettled(e) {
+			effects[i].undone, effects[i].amountMinor = e.Undone, e.AmountMinor
+		}
+	}
 	undoDeleted(row, effects, out)
 	if !row.Created && slices.ContainsFunc(row.Entries, marksTestOrder) {
 		for i := range effects {
@@ -89,6 +95,37 @@ func applyUndoing(row *table.Order, out *Output) {
 		if now := effects[i]; e.Undone != now.undone || e.AmountMinor != now.amountMinor {
 			retract(row, e, out)
 			e.Undone, e.AmountMinor = now.undone, now.amountMinor
+		}
+	}
+}
+
+// isUnnamedRefund reports whether e is a refund of a known payment that only the shop's own event id identifies.
+func isUnnamedRefund(e *table.Entry) bool {
+	return event.Type(e.Type) == event.PaymentRefunded && !e.Summary && e.PartId == "" && e.Reference != "" &&
+		provider.NameOf(e.EventId) == ""
+}
+
+// undoResent undoes such a refund if an earlier one has the same time and amount, and their payment hasn't captured
+// enough for both. It can then only be that refund again, under a new event id.
+func undoResent(entries []*table.Entry, effects []effect) {
+	for i, e := range entries {
+		if i == 0 || entries[i-1].AtMs != e.AtMs || !isUnnamedRefund(e) {
+			continue
+		}
+		var captured, refunded int64
+		isRepeated := false
+		for k, other := range entries {
+			switch t := event.Type(other.Type); {
+			case other.Reference != e.Reference || other.Currency != e.Currency || effects[k].superseded:
+			case t == event.PaymentCaptured:
+				captured += statedAmount(other)
+			case k < i && isUnnamedRefund(other) && rank(other) == rank(e):
+				refunded += other.AmountMinor
+				isRepeated = isRepeated || other.AtMs == e.AtMs && other.AmountMinor == e.AmountMinor
+			}
+		}
+		if isRepeated && captured > 0 && refunded+e.AmountMinor > captured {
+			effects[i].undone, effects[i].superseded = true, true
 		}
 	}
 }

@@ -58,6 +58,26 @@ func TestStoresKeepTheirOrdersApartInAnyOrder(t *testing.T) {
 	}
 }
 
+func TestStoresOrdersInOneSecondAreTwoIfTotalsAndCustomersDiffer(t *testing.T) {
+	a, b := wooOrder("a", noon, 4000)[:2], wooOrder("b", noon, 2500)[:2]
+	a[0].CustomerID, b[0].CustomerID = "ann", "bob"
+	eachOrderOf(t, slices.Concat(a, b, b[:1]), func(s *shop) {
+		got := describeStores(&s.row)
+		if got != "[a 4000 of 4000, 2 events][b 2500 of 2500, 2 events]" &&
+			got != "[b 2500 of 2500, 2 events][a 4000 of 4000, 2 events]" {
+			t.Fatal(got)
+		}
+	})
+}
+
+func TestOrderThatIsSentAgainWithAnAccountStaysOneOrder(t *testing.T) {
+	for total, want := range map[int64]int{4000: 1, 2500: 2} {
+		guest, account := created("e1", noon, 4000), created("e2", noon, total)
+		guest.CustomerID, account.CustomerID = "guest-7", "ann"
+		eachOrderOf(t, []event.Event{guest, account}, func(s *shop) { s.expect("orders", len(ordersOf(&s.row)), want) })
+	}
+}
+
 func TestStoreThatMovesKeepsItsOrders(t *testing.T) {
 	var events []event.Event
 	for i, store := range []string{"old", "new"} {

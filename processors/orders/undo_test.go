@@ -405,6 +405,15 @@ func TestRefundsWithDifferentIDsAreNeverDuplicates(t *testing.T) {
 	s.expect("refunded", s.row.RefundedMinor, int64(3000))
 }
 
+func TestEqualRefundsInOneSecondCountAsFarAsTheirPaymentCoversThem(t *testing.T) {
+	for paid, want := range map[int64]int64{5000: 4000, 4000: 4000, 3000: 2000, 2000: 2000} {
+		refund := func(id string) event.Event { return payment(event.PaymentRefunded, id, noon+2000, "p1", 2000) }
+		events := []event.Event{created("e1", noon, paid), payment(event.PaymentCaptured, "e2", noon+1000, "p1", paid),
+			refund("e3"), refund("e4"), refund("e4")}
+		eachOrderOf(t, events, func(s *shop) { s.expect("refunded", s.row.RefundedMinor, want) })
+	}
+}
+
 func TestEqualRefundCountsNextToOneThatAnEarlierVersionStored(t *testing.T) {
 	s := newShop(t)
 	s.send(created("e1", noon, 5000))

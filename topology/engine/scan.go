@@ -13,6 +13,9 @@ import (
 // scanBatch is how many rows a scan reads from LevelDB at a time before merging in the in-memory rows.
 const scanBatch = 500
 
+// lastReserved sorts after all reserved keys, and before all others.
+const lastReserved = "\x00\xff"
+
 // Rows calls fn in key order for each row after the given key, until fn returns false. It includes the open
 // transaction's changes.
 //
@@ -24,6 +27,10 @@ func (p *Partition) Rows(after string, fn func(key string, row []byte) bool) err
 	}
 	p.store.patching.foldsAll = true
 
+	start := after
+	if !logic.IsShelved(start) {
+		after = max(after, lastReserved) // the shelf can have more rows than the rest of the table
+	}
 	for more := true; more; {
 		var rows map[string][]byte
 		var err error
@@ -33,7 +40,7 @@ func (p *Partition) Rows(after string, fn func(key string, row []byte) bool) err
 		}
 		for _, key := range slices.Sorted(maps.Keys(rows)) {
 			after = key
-			if row := rows[key]; row != nil && !logic.IsReserved(key) && !fn(key, row) {
+			if row := rows[key]; row != nil && logic.IsScanned(start, key) && !fn(key, row) {
 				return nil
 			}
 		}

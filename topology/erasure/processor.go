@@ -1,6 +1,7 @@
 package erasure
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"maps"
@@ -268,7 +269,7 @@ func (e *eraser) eraseBatch(p logic.Partition, r *Request, at *Progress, rows, b
 	finished = true
 	var failed error
 	mentions := r.mentions()
-	err = p.Rows(string(at.Reached), func(key string, row []byte) bool {
+	err = p.Rows(cmp.Or(string(at.Reached), logic.ShelfPrefix), func(key string, row []byte) bool {
 		if *rows <= 0 || *bytes <= 0 {
 			finished = false
 			return false
@@ -293,6 +294,9 @@ func (e *eraser) eraseBatch(p logic.Partition, r *Request, at *Progress, rows, b
 		return false, err
 	}
 	for _, c := range changes {
+		if !logic.IsShelved(c.key) { // the receipt counts those in the archive
+			at.Changed++
+		}
 		if c.newKey != c.key {
 			if err := e.mark(at, p, c.key, r.At); err != nil {
 				return false, err
@@ -309,6 +313,5 @@ func (e *eraser) eraseBatch(p logic.Partition, r *Request, at *Progress, rows, b
 			}
 		}
 	}
-	at.Changed += len(changes)
 	return finished, nil
 }

@@ -5,6 +5,7 @@ package logic
 
 import (
 	"errors"
+	"strings"
 	"time"
 
 	"weir/topology/event"
@@ -81,6 +82,16 @@ func MayLookLate(age time.Duration) bool { return time.Minute < age && age <= Hi
 // IsReserved reports whether a key belongs to weir's internal bookkeeping rather than to an order or other entity.
 func IsReserved(key string) bool { return len(key) > 0 && key[0] == 0 }
 
+// ShelfPrefix starts the reserved key under which a group keeps what is left of an expired row. That row's key follows.
+// Unlike other reserved rows, these belong to the partition of that key, and erasures rewrite them.
+const ShelfPrefix = "\x00shelf/"
+
+// IsShelved reports whether a key starts with ShelfPrefix.
+func IsShelved(key string) bool { return strings.HasPrefix(key, ShelfPrefix) }
+
+// IsScanned reports whether Partition.Rows visits a later key, given the one that it was asked to start after.
+func IsScanned(after, key string) bool { return !IsReserved(key) || IsShelved(after) && IsShelved(key) }
+
 // Record is a record from an input topic. Value must not be modified.
 type Record struct {
 	Topic     string // internal topics without the topic prefix; source topics by their full name
@@ -119,8 +130,8 @@ type Partition interface {
 	// Set writes a row. It takes ownership of the slice.
 	Set(key string, row []byte) error
 	Delete(key string) error
-	// Rows calls fn in key order for each row after the given key, until fn returns false. It skips reserved rows, and
-	// may only be called from BeforeCommit.
+	// Rows calls fn in key order for each row after the given key, until fn returns false. It skips reserved rows, but
+	// visits the shelf if it starts there. It may only be called from BeforeCommit.
 	Rows(after string, fn func(key string, row []byte) bool) error
 	// Count adds n to a counter that is committed together with the rows.
 	Count(counter string, n int64)

@@ -310,7 +310,7 @@ func (m *mover) table(
 	indexes, marks := map[int32]rowIndex{}, map[int32]*table.Marks{}
 	m.fills, m.undos = map[int32][]byte{}, map[int32][]byte{}
 	err := m.read(ctx, spans, func(r *kgo.Record) error {
-		if key := string(r.Key); !logic.IsReserved(key) {
+		if key := string(r.Key); !logic.IsReserved(key) || logic.IsShelved(key) {
 			if indexes[r.Partition] == nil {
 				indexes[r.Partition] = rowIndex{}
 			}

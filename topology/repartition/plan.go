@@ -2,11 +2,13 @@ package repartition
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/cespare/xxhash/v2"
 
 	"weir/topology/client"
 	"weir/topology/engine"
+	"weir/topology/logic"
 	"weir/topology/table"
 )
 
@@ -96,7 +98,7 @@ type Rows struct {
 // settle returns where a row belongs among n partitions. The second result is a partition-independent form of the row,
 // for the checksum.
 func (r *Rows) settle(key string, row []byte, from, n int32) (m move, as []byte, err error) {
-	m, as = move{client.Partition([]byte(key), n), row}, row
+	m, as = move{client.Partition([]byte(strings.TrimPrefix(key, logic.ShelfPrefix)), n), row}, row
 	if r.Move == nil {
 		return m, as, nil
 	}

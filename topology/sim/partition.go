@@ -97,7 +97,7 @@ func (p *Partition) Rows(after string, fn func(key string, row []byte) bool) err
 	})
 	maps.Copy(rows, p.dirty)
 	for _, key := range slices.Sorted(maps.Keys(rows)) {
-		if key > after && rows[key] != nil && !logic.IsReserved(key) && !fn(key, rows[key]) {
+		if key > after && rows[key] != nil && logic.IsScanned(after, key) && !fn(key, rows[key]) {
 			break
 		}
 	}

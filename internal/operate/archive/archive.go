@@ -1,5 +1,5 @@
-// Package archive maintains the topic to which the orders group writes expired orders. It creates the topic, and
-// removes what the settings no longer allow it to keep.
+// Package archive maintains the topic to which the orders group writes expired orders. It creates the topic, removes
+// what the settings no longer allow it to keep, and sends the group the orders that are missing from its shelf.
 package archive
 
 import (
@@ -7,6 +7,7 @@ import (
 	"errors"
 	"log/slog"
 	"math"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -14,6 +15,7 @@ import (
 
 	"weir/configs"
 	"weir/processors/orders"
+	"weir/topology"
 	"weir/topology/client"
 	"weir/topology/event"
 	"weir/topology/retry"
@@ -36,18 +38,23 @@ type Keeper struct {
 	log   *slog.Logger
 	day   event.UnixMilli // the last one sent to due
 	due   chan task       // until Run takes it
+
+	forwarded string       // the topic on which the group takes records for its shelf
+	shelvedAt atomic.Int64 // see orders.ArchiveNote
 }
 
 // task is a sweep that is due.
 type task struct {
-	day      event.UnixMilli // the start of the watermark's day
-	settings orders.Archive
+	day       event.UnixMilli // the start of the watermark's day
+	settings  orders.Archive
+	shelvedAt event.UnixMilli // see orders.ArchiveNote
 }
 
 // Open creates the topic if it is missing. If Kafka refuses that, or writing to it, the archive stays off: an
 // installation with the ACLs of an earlier version must keep working.
 func Open(ctx context.Context, cfg *configs.Config, isGiven func(path string) bool, log *slog.Logger) (*Keeper, error) {
-	k := &Keeper{kafka: cfg.Kafka, topic: cfg.ArchiveTopic().Name, log: log, due: make(chan task, 1)}
+	k := &Keeper{kafka: cfg.Kafka, topic: cfg.ArchiveTopic().Name, log: log, due: make(chan task, 1),
+		forwarded: cfg.Names().In(topology.Forwarded)}
 	if cfg.Facts.Retention == 0 {
 		return k, nil
 	}
@@ -59,8 +66,8 @@ func Open(ctx context.Context, cfg *configs.Config, isGiven func(path string) bo
 		return k, nil
 	}
 	k.Settings = orders.Archive{Retention: cfg.Facts.Retention, KeepCustomers: cfg.Facts.KeepCustomers,
-		RetentionIsDefault: !isGiven("facts.retention"), KeepCustomersIsDefault: !isGiven("facts.keep_customers"),
-		OnWatermark: k.onWatermark}
+		RetentionIsDefault: !isGiven("facts.retention"), OnWatermark: k.onWatermark,
+		ShelvedAt: func() event.UnixMilli { return event.UnixMilli(k.shelvedAt.Load()) }}
 	if info.Offsets == 0 && !info.Missing {
 		k.Settings.EmptyAt = event.UnixMilli(began.UnixMilli())
 	}
@@ -107,14 +114,13 @@ func (k *Keeper) onWatermark(at event.UnixMilli, last orders.ArchiveNote) {
 	}
 	settings := k.Settings.Widened(last)
 	if last.Written == 0 { // nothing says what was last set
-		settings = k.Settings.Widened(orders.ArchiveNote{Retention: math.MaxInt64, KeepCustomers: true})
-	} else if k.day == 0 && (settings.Retention > k.Settings.Retention ||
-		settings.KeepCustomers != k.Settings.KeepCustomers) {
-		k.log.Warn("the archive keeps its earlier settings; to change them, set facts.retention and facts.keep_customers",
-			"retention_days", settings.Retention.Hours()/24, "keep_customers", settings.KeepCustomers)
+		settings = k.Settings.Widened(orders.ArchiveNote{Retention: math.MaxInt64})
+	} else if k.day == 0 && settings.Retention > k.Settings.Retention {
+		k.log.Warn("the archive keeps its earlier settings; to change them, set facts.retention",
+			"retention_days", settings.Retention.Hours()/24)
 	}
 	k.day = day
-	k.due <- task{day, settings}
+	k.due <- task{day, settings, last.ShelvedAt}
 }
 
 // Run sweeps the archive whenever that is due, until ctx ends.

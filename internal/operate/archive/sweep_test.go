@@ -51,12 +51,12 @@ func TestSweepWithLittleMemoryNeverRevivesAnOlderRecord(t *testing.T) {
 func TestSweepAppliesADefaultOnlyIfNothingWiderWasSet(t *testing.T) {
 	const day = 24 * time.Hour
 	for last, want := range map[orders.ArchiveNote]bool{{}: false, {Written: 1}: true,
-		{Written: 1, Retention: 90 * day, KeepCustomers: true}: false} {
+		{Written: 1, Retention: 90 * day}: false} {
 		k := &Keeper{log: slog.New(slog.DiscardHandler), due: make(chan task, 1),
-			Settings: orders.Archive{Retention: day, RetentionIsDefault: true, KeepCustomersIsDefault: true}}
+			Settings: orders.Archive{Retention: day, RetentionIsDefault: true}}
 		k.onWatermark(30*24*3600*1000, last)
 		due := <-k.due
-		if _, got := due.settings.Expired(new(table.Order), due.day); got != want || due.settings.KeepCustomers == want {
+		if _, got := due.settings.Expired(new(table.Order), due.day); got != want {
 			t.Errorf("after %+v: sweeps with %+v", last, due.settings)
 		}
 	}

@@ -1,0 +1,172 @@
+package orders
+
+import (
+	"fmt"
+	"maps"
+	"strings"
+	"testing"
+	"time"
+
+	"weir/topology"
+	"weir/topology/erasure"
+	"weir/topology/event"
+	"weir/topology/logic"
+	"weir/topology/sim"
+	"weir/topology/table"
+)
+
+const soldInJanuary = `
+	2026-01-01T12:00 order.created    o1 customer=ann total=20.00 EUR country=DE ip=192.0.2.1
+	2026-01-01T12:01 payment.captured o1 amount=20.00 EUR payment=p1 card=fp_1
+	2026-01-01T13:00 payment.refunded o1 amount=1.00 EUR payment=p1 id=first
+	2026-01-01T14:00 shipment.dispatched o1 shipment=track_1 id=sent_track_1`
+
+// shopWithArchivedOrder returns a shop on January 20, whose order o1 has expired.
+func shopWithArchivedOrder(t *testing.T, config sim.Config) *archivingShop {
+	s := newArchivingShop(t, config, &Archive{Retention: 100 * 24 * time.Hour, KeepCustomers: true})
+	s.play(soldInJanuary, "2026-01-02")
+	s.play("", "2026-01-20")
+	s.expectOrder("none")
+	return s
+}
+
+func (s *archivingShop) stored(key string) (row []byte) {
+	s.cluster.Each(topology.GroupOrders, func(k string, stored []byte) bool {
+		if k == key {
+			row = stored
+		}
+		return true
+	})
+	return row
+}
+
+func (s *archivingShop) expectOrder(want string) {
+	s.t.Helper()
+	got := "none"
+	if stored := maps.Collect(s.cluster.Rows(topology.GroupOrders))["o1"]; stored != nil {
+		o := new(table.Order)
+		s.must(o.UnmarshalVT(stored))
+		got = fmt.Sprintf("%s in %s: %d paid, %d refunded, %d events", o.CustomerId, o.Country, o.CapturedMinor,
+			o.RefundedMinor, len(o.Entries))
+	}
+	if got != want {
+		s.t.Fatalf("the order is %q, want %q", got, want)
+	}
+}
+
+func TestLateEventsCountOnceForAnArchivedOrder(t *testing.T) {
+	const late = `
+		2026-01-19T12:00 payment.refunded o1 amount=5.00 EUR payment=p1 id=late
+		2026-01-03T12:00 payment.refunded o1 amount=2.00 EUR payment=p1 id=old
+		2026-01-19T13:00 payment.disputed o1 amount=12.00 EUR payment=p1 id=dispute`
+	for seed := range uint64(5) {
+		s := shopWithArchivedOrder(t, sim.Config{Seed: seed, AbortChance: 0.3, CrashChance: 0.1})
+		s.play("2026-01-01T13:00 payment.refunded o1 amount=1.00 EUR payment=p1 id=first", "2026-01-21")
+		s.expectOrder("none")
+
+		s.play(late+late, "2026-01-22")
+		s.expectOrder("ann in DE: 2000 paid, 800 refunded, 7 events")
+		want := "1767268800000/o1  order.created 2000  payment.captured 2000  payment.refunded 100  " +
+			"shipment.dispatched 0  payment.refunded 200  payment.refunded 500  payment.disputed 1200"
+		if got := s.play("", "2026-02-20"); got != want {
+			t.Fatalf("archived %q, want %q", got, want)
+		}
+
+		s.play(late, "2026-02-21")
+		s.expectOrder("none")
+		if n := len(s.cluster.Records(topology.DeadLetters)); n > 0 {
+			t.Errorf("%d events were refused", n)
+		}
+	}
+}
+
+func TestOldRefundKeepsItsOrderInTheTableForTheSinks(t *testing.T) {
+	s := shopWithArchivedOrder(t, sim.Config{})
+	s.play("2026-01-03T12:00 payment.refunded o1 amount=2.00 EUR payment=p1", "2026-01-22")
+	s.expectOrder("ann in DE: 2000 paid, 300 refunded, 5 events")
+}
+
+func TestWooCommercesRepeatedRefundsCountOnceForAnArchivedOrder(t *testing.T) {
+	s := newArchivingShop(t, sim.Config{}, &Archive{Retention: 100 * 24 * time.Hour})
+	refund := func(id, seen string) string {
+		return fmt.Sprintf("2026-01-01T12:00 payment.refunded o1 amount=5.00 EUR id=woocommerce:1:refund:%s refund=%[1]s "+
+			"snapshot.taken_at=%s\n", id, seen)
+	}
+	const order = "2026-01-01T12:00 order.created o1 total=20.00 EUR id=woocommerce:1:created\n"
+	s.play(order+refund("7", "2026-01-01T15:00:00Z"), "2026-01-02")
+	s.play("", "2026-01-20")
+	webhook := order + refund("7", "2026-01-20T09:00:00Z") + refund("8", "2026-01-20T09:00:00Z")
+	s.play(webhook+webhook, "2026-01-21")
+	s.expectOrder(" in : 0 paid, 1000 refunded, 3 events")
+}
+
+func TestNewOrderWithAnArchivedIDStartsAfresh(t *testing.T) {
+	s := shopWithArchivedOrder(t, sim.Config{})
+	s.play(`2026-01-20T12:00 payment.captured o1 amount=7.00 EUR payment=p2
+		2026-01-20T12:00 order.created o1 customer=bob total=7.00 EUR country=FR`, "2026-01-21")
+	s.expectOrder("bob in FR: 700 paid, 0 refunded, 2 events")
+	s.play("", "2026-02-20")
+	s.play("2026-02-20T12:00 payment.refunded o1 amount=3.00 EUR payment=p1", "2026-02-21")
+	s.expectOrder("ann in DE: 2000 paid, 400 refunded, 5 events")
+}
+
+// An earlier version has archived the order, so the shelf gets it without the ids of its events.
+func TestOrderFromTheArchiveTakesOverItsRefund(t *testing.T) {
+	old := shopWithArchivedOrder(t, sim.Config{})
+	s := newArchivingShop(t, sim.Config{}, old.running.Archive)
+	s.play("2026-01-19T12:00 payment.refunded o1 amount=5.00 EUR payment=p1 id=late", "2026-01-20")
+	for _, r := range old.cluster.Records(topology.Archive) {
+		if id, o, _ := ParseArchived([]byte(r.Key), r.Value); o != nil {
+			s.cluster.Produce(sim.Record{Topic: topology.Forwarded, Key: id, Value: EncodeShelve(r.Value)})
+		}
+	}
+	s.play("", "2026-01-21")
+	s.expectOrder("ann in DE: 2000 paid, 600 refunded, 5 events")
+	s.play(soldInJanuary[:strings.LastIndexByte(soldInJanuary, '\n')], "2026-01-22")
+	s.expectOrder("ann in DE: 2000 paid, 600 refunded, 5 events")
+}
+
+func TestShelfKeepsNoMoreThanTheArchiveAllows(t *testing.T) {
+	s := shopWithArchivedOrder(t, sim.Config{})
+	expect := func(when string, stored []byte, want string) {
+		t.Helper()
+		var got []string
+		for _, text := range []string{"p1", "ann", "192.0.2.1", "fp_1", "track_1"} {
+			if strings.Contains(string(stored), text) {
+				got = append(got, text)
+			}
+		}
+		if strings.Join(got, " ") != want {
+			t.Errorf("%s, the shelf has %q, want %q", when, got, want)
+		}
+	}
+	const key = logic.ShelfPrefix + "o1"
+	expect("at first", s.stored(key), "p1 ann")
+	_, erased, err := Erase(nil)(nil, &erasure.Request{Customer: "ann", Stand: "erased-1"}, key, s.stored(key))
+	s.must(err)
+	expect("after an erasure", erased, "p1")
+
+	s.running.Archive.KeepCustomers = false
+	s.running.Assigned()
+	s.play("", "2026-01-21")
+	expect("without customers", s.stored(key), "p1")
+	s.play("", "2026-06-01")
+	s.running.Assigned()
+	s.play("", "2026-06-02")
+	expect("after the retention", s.stored(key), "")
+}
+
+func TestRecalledOrderIsNeitherJudgedNorRecounted(t *testing.T) {
+	s := newShop(t)
+	order := created("e1", noon, 2000)
+	order.EmailHash, order.Client.IP = "hash", "192.0.2.1"
+	s.send(order)
+	s.send(captured("e2", noon+1000, 3000, "EUR"))
+	row, settings := Shelved(&s.row, false), DefaultSettings()
+	order.ID, order.Type, order.At = "e3", event.OrderUpdated, noon+200*day
+	var out Output
+	Step(&settings, row, &Input{Event: &order, Watermark: order.At, Rules: loadRules(t, watchful)}, &out)
+	if len(out.Contributions) != 1 || len(row.Raised) > 0 || row.Client != nil {
+		t.Errorf("%d contributions, and the order is %v", len(out.Contributions), row)
+	}
+}
