@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/internal/dev/testkit/tier"
+	"weir/internal/figures/facts/factstest"
 	"weir/internal/operate/forget"
 	"weir/processors/orders"
 	"weir/topology"
@@ -84,7 +85,7 @@ func archiveFiles(t *testing.T, data string) (text string) {
 func TestArchiveFollowsItsSettingsAtEachStart(t *testing.T) {
 	t.Parallel()
 	data := filepath.Join(t.TempDir(), "data")
-	up := startUp(t, shortRetention+keepsCustomers, "--partitions", "1", "--data", data)
+	up := startUp(t, shortRetention+"facts: {retention: 2000d}\n", "--partitions", "1", "--data", data)
 	cl := dial(t, up.kafka)
 	expireOrders(t, cl)
 	if since := up.awaitArchive(cl, allArchived); since != 0 {
@@ -109,6 +110,44 @@ func TestArchiveFollowsItsSettingsAtEachStart(t *testing.T) {
 		!strings.Contains(text, "coupon-of-older") {
 		t.Errorf("the broker's files have %q", text)
 	}
+}
+
+// An earlier version has archived the order "before", so only the archive has it when weir starts again.
+func TestRefundsOfArchivedOrdersLowerSalesOnce(t *testing.T) {
+	t.Parallel()
+	line := func(kind, order, amount string, daysAgo int) []byte {
+		return fmt.Appendf(nil, `{"id":"%[1]s-%[2]s","type":%[1]q,"order_id":%[2]q,"customer_id":"ann","time":%[4]q,`+
+			`"currency":"EUR","total":%[3]q,"amount":%[3]q}`,
+			kind, order, amount, time.Now().AddDate(0, 0, -daysAgo).Format(time.RFC3339))
+	}
+	sale := func(order, amount string, daysAgo int) [][]byte {
+		return [][]byte{line("order.created", order, amount, daysAgo), line("payment.captured", order, amount, daysAgo)}
+	}
+	const sales = "/v1/facts/events?from=2000-01-01T00:00:00Z&value=sales=sum(total_sales)"
+	data, config := filepath.Join(t.TempDir(), "data"), shortRetention+"watermark: {idle: 1s}\n"
+	up := startUp(t, config, "--partitions", "1", "--data", data)
+	cl := dial(t, up.kafka)
+	sendKeyed(t, cl, slices.Concat(sale("old", "100", 20), sale("new", "1", 0)))
+	up.awaitArchive(cl, "old=ann")
+	rows := factstest.Rows{}
+	for _, text := range sale("before", "50", 30) {
+		rows.Add(t, string(text))
+	}
+	value, _ := orders.Archived(rows["before"], true).MarshalVT()
+	record := &kgo.Record{Topic: topology.Archive, Key: []byte(orders.ArchiveKey("before", rows["before"], nil)),
+		Value: value}
+	if err := cl.ProduceSync(t.Context(), record).FirstErr(); err != nil {
+		t.Fatal(err)
+	}
+	refunds := [][]byte{line("payment.refunded", "old", "30", 10), line("payment.refunded", "before", "7", 0)}
+	sendKeyed(t, cl, refunds)
+	up.awaitText(sales, `"12100"`)
+	up.stop()
+
+	up = startUp(t, config, "--partitions", "1", "--data", data)
+	sendKeyed(t, dial(t, up.kafka), slices.Concat(refunds, sale("last", "2", 0)))
+	up.awaitText(sales, `"11600"`)
+	up.awaitText("/v1/facts/orders?from=2000-01-01T00:00:00Z&where=customer_type:returning", `"count":3`)
 }
 
 func TestErasureReachesTheArchive(t *testing.T) {

@@ -446,7 +446,7 @@ func TestEventsOfExpiredOrdersAreRefused(t *testing.T) {
 		lines = someOrders(t, lines, uint32(len(lines)/n))
 	}
 	sample := fileOf(t, lines)
-	up := startUp(t, still)
+	up := startUp(t, still+"facts: {retention: 0}\n") // the archive would know them
 	n := replayed(t, still, up.kafka, sample)
 	first := up.settled(n)
 	clean(t, first, sheetOf(t, lines, time.Time{}))

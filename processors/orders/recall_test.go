@@ -156,6 +156,15 @@ func TestShelfKeepsNoMoreThanTheArchiveAllows(t *testing.T) {
 	expect("after the retention", s.stored(key), "")
 }
 
+func TestOrderThatExpiresDuringItsErasureIsShelvedWithoutItsCustomer(t *testing.T) {
+	for placedAt, want := range map[event.UnixMilli]string{noon - day: "", noon + day: "secret"} {
+		o := &table.Order{CustomerId: "secret", CreatedAtMs: int64(placedAt)}
+		if err := dropErased(marks{}, o); err != nil || o.CustomerId != want {
+			t.Errorf("the order names %q, want %q: %v", o.CustomerId, want, err)
+		}
+	}
+}
+
 func TestRecalledOrderIsNeitherJudgedNorRecounted(t *testing.T) {
 	s := newShop(t)
 	order := created("e1", noon, 2000)

@@ -20,7 +20,7 @@ const HeaderShelved = "weir-shelved"
 
 var shelvedHeaders = map[string][]byte{HeaderShelved: {}}
 
-// readShelf returns the shelved orders with an id, as one row, or nil. The archive can replace one that is corrupt.
+// readShelf returns the shelved orders with an id, as one row, or nil. A corrupt row counts as none.
 func readShelf(p logic.Partition, id string) (*table.Order, error) {
 	stored, err := p.Get(logic.ShelfPrefix + id)
 	shelf := new(table.Order)
@@ -37,10 +37,20 @@ func writeShelf(p logic.Partition, id string, orders []*table.Order) error {
 	return p.Delete(logic.ShelfPrefix + id)
 }
 
+// MayShelve reports whether orders with an id belong on the shelf. They don't if an import has made it up from their
+// customer, whom an erasure couldn't remove from the key. No event has such an id anyway.
+func MayShelve(id string) bool {
+	_, buyer := join.SplitBuyerID(id)
+	return buyer == ""
+}
+
 // shelve stores an order's copy in place of the one with the same time of creation.
 func shelve(p logic.Partition, id string, o *table.Order) error {
-	if _, buyer := join.SplitBuyerID(id); buyer != "" { // an import has made the id up, and it names the customer
+	if !MayShelve(id) {
 		return nil
+	}
+	if err := dropErased(p, o); err != nil {
+		return err
 	}
 	shelf, err := readShelf(p, id)
 	if err != nil {
@@ -51,6 +61,18 @@ func shelve(p logic.Partition, id string, o *table.Order) error {
 		orders = append(slices.DeleteFunc(ordersOf(shelf), createdWith(o)), o)
 	}
 	return writeShelf(p, id, orders)
+}
+
+// dropErased removes a customer whose erasure is under way. That may have passed the shelf, but not the order's row.
+func dropErased(p logic.Partition, o *table.Order) error {
+	anybody := func(string) bool { return true }
+	placed := event.Event{At: event.UnixMilli(o.CreatedAtMs), SnapshotAt: event.UnixMilli(o.CreatedAtMs),
+		CustomerID: o.FindCustomer(anybody), EmailHash: findEmail(o, anybody)}
+	isErased, err := wasErased(p, &placed)
+	if isErased && !IsErased(o) {
+		DropCustomer(o)
+	}
+	return err
 }
 
 func createdWith(o *table.Order) func(*table.Order) bool {

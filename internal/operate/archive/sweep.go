@@ -67,7 +67,7 @@ func (p *pass) take(r *kgo.Record) {
 		p.isDirty, p.room = true, p.room-size
 		p.changes[key] = &kgo.Record{Topic: r.Topic, Partition: r.Partition, Key: []byte(key), Value: value}
 	}
-	if value != nil && o.Created && p.mayBeUnshelved(r) {
+	if value != nil && o.Created && p.mayBeUnshelved(r) && orders.MayShelve(id) {
 		p.room -= size
 		p.unshelved[key] = &kgo.Record{Key: []byte(id), Value: orders.EncodeShelve(value)}
 	}
