@@ -38,10 +38,10 @@ const (
 	noPayments   = "weir has received no payments, so it can't tell which orders were paid."
 	noShipments  = "weir has received no shipments, so it can't tell which orders are still to be shipped."
 	noBreakdown  = "Gross and net sales include taxes and shipping for orders that don't state them."
-	looseRefund  = "Some refunds are left out, because their order is unknown or was already archived."
+	looseRefund  = "Some refunds are left out, because their order is unknown."
 	looseDecline = "Some failed payments have no order, so weir can't tell whether those shoppers paid after all."
 	noCustomers  = "Some orders have no customer, so customer figures leave them out. They came without a customer id " +
-		"or email, or were archived without facts.keep_customers."
+		"or email, or were archived while facts.keep_customers was off."
 )
 
 // checkGaps warns if a query's result looks complete, but depends on something that the shop doesn't send or keep.
