@@ -75,7 +75,7 @@ func (g *ledger) replay(o *table.Order) {
 	for _, e := range o.Entries {
 		if isRefund(o, e) && o.RefundedMinor != 0 {
 			later = g.advance(later, e.AtMs)
-			g.refund(e)
+			g.book(e, g.repay(e, e.AtMs))
 		}
 	}
 	g.advance(later, math.MaxInt64)
@@ -83,7 +83,12 @@ func (g *ledger) replay(o *table.Order) {
 		g.changes = g.changes[:0]
 	}
 	if !g.charged.counts {
-		g.refunds = standaloneRefunds(o)
+		g.refunds = nil
+	}
+	for _, e := range o.Entries {
+		if g.countsAlone(e) {
+			g.book(e, statedRefund(e))
+		}
 	}
 }
 

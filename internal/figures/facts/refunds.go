@@ -15,36 +15,46 @@ func isRefund(o *table.Order, e *table.Entry) bool {
 	return event.Type(e.Type) == event.PaymentRefunded && !e.Undone && e.Currency == o.Currency
 }
 
-// refund books a refund at its own time.
-func (g *ledger) refund(e *table.Entry) {
+// book records what a refund takes off the sales, at its own time.
+func (g *ledger) book(e *table.Entry, s sales) {
 	if g.refunds == nil {
 		g.refunds = map[*table.Entry]sales{}
 	}
-	g.refunds[e] = g.repay(e, e.AtMs)
+	g.refunds[e] = s
 }
 
-// standaloneRefunds returns what the refunds of an unknown order take off the sales. Only standalone ones do: any other
-// may be for a sale that weir has never counted. They are split by what they state themselves.
-func standaloneRefunds(o *table.Order) (all map[*table.Entry]sales) {
-	for _, e := range o.Entries {
-		if o.Created || !e.Standalone || e.Undone {
-			continue
-		}
-		b := e.Breakdown
-		s := sales{counts: true, parts: b, total: -e.AmountMinor, tax: -b.GetTaxMinor(), shipping: -b.GetShippingMinor()}
-		for _, item := range e.Items {
-			if held := slices.Index(heldKinds[:], item.Kind); held >= 0 {
-				amount := min(item.RefundedMinor, -s.total)
-				s.held[held], s.total = s.held[held]-amount, s.total+amount
-			}
-		}
-		s.returns = -s.net()
-		if all == nil {
-			all = map[*table.Entry]sales{}
-		}
-		all[e] = s
+// sameRefund is how many milliseconds apart an export and the live feed may date one refund.
+const sameRefund = 36 * 3_600_000
+
+// countsAlone reports whether an event is a refund that lowers the sales, but can't be set against the order's total.
+// Of an unknown order, only standalone ones do: any other may be for a sale that weir has never counted. One in another
+// currency counts in that currency, unless an export and the live feed each report it in their own.
+func (g *ledger) countsAlone(e *table.Entry) bool {
+	o := g.order
+	switch {
+	case event.Type(e.Type) != event.PaymentRefunded || e.Undone:
+		return false
+	case !o.Created:
+		return e.Standalone
 	}
-	return all
+	return g.charged.counts && e.Currency != o.Currency && e.Currency != "" &&
+		!slices.ContainsFunc(o.Entries, func(own *table.Entry) bool {
+			return isRefund(o, own) && own.Imported != e.Imported && max(own.AtMs-e.AtMs, e.AtMs-own.AtMs) <= sameRefund
+		})
+}
+
+// statedRefund returns what such a refund takes off the sales. It is split by what it states itself.
+func statedRefund(e *table.Entry) sales {
+	b := e.Breakdown
+	s := sales{counts: true, parts: b, total: -e.AmountMinor, tax: -b.GetTaxMinor(), shipping: -b.GetShippingMinor()}
+	for _, item := range e.Items {
+		if held := slices.Index(heldKinds[:], item.Kind); held >= 0 {
+			amount := min(item.RefundedMinor, -s.total)
+			s.held[held], s.total = s.held[held]-amount, s.total+amount
+		}
+	}
+	s.returns = -s.net()
+	return s
 }
 
 // sharedRefund is a refund that was shared among the lines, because nothing said what it was for.

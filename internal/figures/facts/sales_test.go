@@ -29,6 +29,31 @@ func fromWebhooks(t *testing.T, name string, bodies ...[]byte) factstest.Rows {
 	return rows
 }
 
+func TestRefundInAnotherCurrencyLowersSalesInThatCurrency(t *testing.T) {
+	const sale = `{"id":"1","type":"order.created","order_id":"1","time":"2025-01-01T10:00:00Z","currency":"EUR",
+		"total":"100"}`
+	const paid = `{"id":"2","type":"payment.captured","order_id":"1","time":"2025-01-01T10:01:00Z","currency":"EUR",
+		"amount":"100"}`
+	const refund = `{"id":"3","type":"payment.refunded","order_id":"1","time":"2025-01-05T10:00:00Z","currency":"USD",
+		"amount":"33"}`
+	const exported = `{"id":"4","type":"payment.refunded","order_id":"1","time":"2025-01-05T00:00:00Z","currency":"EUR",
+		"amount":"30","snapshot":{"imported_at":"2025-02-01T00:00:00Z"}}`
+	check := func(want map[string]int64, events ...string) {
+		t.Helper()
+		got := map[string]int64{}
+		for _, e := range records(factstest.Rows{}.Add(t, events...).Source(), facts.Events) {
+			if n := e["total_sales"].Number; n != facts.Missing {
+				got[e["currency"].Text] += n
+			}
+		}
+		if !maps.Equal(got, want) {
+			t.Errorf("Sales are %v, want %v", got, want)
+		}
+	}
+	check(map[string]int64{"EUR": 10000, "USD": -3300}, sale, paid, refund)
+	check(map[string]int64{"EUR": 7000}, sale, paid, refund, exported)
+}
+
 // The file has the amounts and times of a test shop on WooCommerce 11.0.1, with a state of the order for each refund.
 // The expected figures are from that shop's Analytics > Revenue, which drops an order that is cancelled.
 func TestSalesEqualWooCommercesOnEachDay(t *testing.T) {
