@@ -81,7 +81,7 @@ func (r *factRows) found(id string, row *table.Order, updated time.Time) (all []
 }
 
 func (r *factRows) ofOrder(id string, o *table.Order, updated time.Time) (all []Found) {
-	if !o.Created { // its file isn't known yet
+	if !o.Created && !slices.ContainsFunc(o.Entries, (*table.Entry).GetStandalone) { // its file isn't known yet
 		return nil
 	}
 	t, attributes, buyer := FactTables[r.of], attributesJSON(o), buyerOf(o)
@@ -102,7 +102,7 @@ func (r *factRows) ofOrder(id string, o *table.Order, updated time.Time) (all []
 	}
 	if all == nil { // it may have been deleted, or its last event undone
 		row := make(Row, len(t.Columns))
-		row[t.Index(facts.OrderID)], row[t.Index(facts.CreatedAt)] = Clean(id), instant(o.CreatedAtMs)
+		row[t.Index(facts.OrderID)], row[t.Index(facts.CreatedAt)] = Clean(id), instant(facts.KeyOf(id, o).CreatedAt)
 		return []Found{{Row: row, Removed: true}}
 	}
 	return all

@@ -115,10 +115,15 @@ func SharedID(name string) string {
 	return id
 }
 
+// EarlierID returns an order's name in the sinks once a later order has its id.
+func EarlierID(id string, o *table.Order) string {
+	return id + "@" + time.UnixMilli(o.CreatedAtMs).UTC().Format(time.RFC3339Nano)
+}
+
 func earlierIDs(id string, o *table.Order) (names []string) {
 	same := 0 // counts orders created in the same millisecond
 	for i, earlier := range o.Earlier {
-		name := id + "@" + time.UnixMilli(earlier.CreatedAtMs).UTC().Format(time.RFC3339Nano)
+		name := EarlierID(id, earlier)
 		if same++; i > 0 && o.Earlier[i-1].CreatedAtMs == earlier.CreatedAtMs {
 			name += fmt.Sprint("#", same)
 		} else {

@@ -75,6 +75,30 @@ func TestAnOrdersFactsAreReplacedTogether(t *testing.T) {
 	expect(t, s.lake, items, columns, "1 Pen", "3@2025-02-05T10:00:00Z Pen", "3 Ink")
 }
 
+func TestAStandaloneRefundIsInTheFilesOnceBeforeAndAfterItsOrderArrives(t *testing.T) {
+	s := &smallShop{Tables: sinktest.New(t), t: t, rows: factstest.Rows{}}
+	s.lake = openLake(t, s.Tables, metric.NewCurrent(counting(t, "order.created")), t.TempDir(),
+		filepath.Join(t.TempDir(), "sink"))
+	events, columns := sink.FactTables[2], []string{"type", "total_sales"}
+	s.send("9", "03-05T10", "payment.refunded", `"currency":"JPY","amount":"15","snapshot":{"standalone":true}`)
+	expect(t, s.lake, events, columns, "payment.refunded -15")
+	expect(t, s.lake, sink.FactTables[0], []string{"order_id"})
+
+	s.send("9", "03-01T10", "order.created", `"currency":"JPY","total":"60"`)
+	s.send("9", "03-01T11", "payment.captured", `"currency":"JPY","amount":"60"`)
+	expect(t, s.lake, events, columns, "payment.captured <nil>", "payment.refunded -15", "order.sold 60")
+}
+
+func TestAnOrderLeavesItsFileWhenTheLiveFeedCorrectsAnExportsTime(t *testing.T) {
+	s := openSmallShop(t)
+	s.send("9", "03-01T00", "order.created", `"currency":"EUR","total":"60",
+		"snapshot":{"imported_at":"2025-04-01T00:00:00Z","import_id":"first"}`)
+	expect(t, s.lake, sink.FactTables[0], []string{"order_id"}, "1", "2", "3", "9")
+	s.send("9", "03-01T15", "order.created", `"currency":"EUR","total":"60"`)
+	expect(t, s.lake, sink.FactTables[0], []string{"order_id"}, "1", "2", "3", "9")
+	expect(t, s.lake, sink.Orders, []string{"order_id"}, "1", "2", "3", "9")
+}
+
 func TestFactsThatAnEarlierReleaseDerivedAreWrittenAgain(t *testing.T) {
 	s := openSmallShop(t)
 	items, columns := sink.FactTables[1], []string{"order_id", "product"}

@@ -9,6 +9,7 @@
 //	partitions.go  splits rows into one file per hour or day
 //	merge.go       merges new rows into an existing file, and erases customers from it
 //	undo.go        finds the rows that an undone import has left in the files
+//	moved.go       finds those of an order whose time has changed
 //	temp.go        temporary folders
 //	lake.go        keeps the partitioned files up to date
 //	resume.go      decides where an update continues, and keeps a copy away from its original's files

@@ -268,7 +268,11 @@ func (l *Lake) table(
 				return nil, err
 			}
 		}
-		scanner.OnOrder = func(r *kgo.Record, row *table.Order) { undos.noteOrder(r, row, r.Offset >= from.Next) }
+		scanner.OnOrder = func(r *kgo.Record, row *table.Order) {
+			if undos.noteOrder(r, row, r.Offset >= from.Next); r.Offset >= from.Next {
+				files.removeMoved(string(r.Key), row)
+			}
+		}
 		scanner.Reserved = func(r *kgo.Record) {
 			if undos.noteUndos(r); !erasing.Note(r) {
 				return

@@ -9,6 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"weir/internal/figures/facts"
 	"weir/topology/event"
 	"weir/topology/table"
 	"weir/views/sink"
@@ -78,10 +79,10 @@ func (u *undoState) noteOrder(r *kgo.Record, row *table.Order, isNew bool) {
 	written := event.UnixMilli(r.Timestamp.UnixMilli())
 	for _, id := range ids {
 		for _, o := range append(slices.Clip(row.Earlier), row) {
-			if id == "" || !o.Created {
+			at := event.UnixMilli(facts.KeyOf("", o).CreatedAt)
+			if id == "" || at == 0 {
 				continue
 			}
-			at := event.UnixMilli(o.CreatedAtMs)
 			reach, isKnown := u.imports[id]
 			if !isKnown {
 				reach = importReach{From: at, To: at, Since: written}

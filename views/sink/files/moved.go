@@ -1,0 +1,38 @@
+package files
+
+import (
+	"slices"
+	"time"
+
+	"weir/processors/orders"
+	"weir/topology/event"
+	"weir/topology/table"
+	"weir/views/sink"
+)
+
+// removeMoved removes an order's rows from the files that they may have been in before its time changed.
+func (p *Partitions) removeMoved(id string, row *table.Order) {
+	for _, ms := range formerTimes(row) {
+		p.remove(time.UnixMilli(ms).UTC(), sink.Clean(id))
+	}
+	if orders.IsRecalled(row) { // it may have been an earlier order with its id when it expired
+		p.remove(time.UnixMilli(row.CreatedAtMs).UTC(), sink.Clean(sink.EarlierID(id, row)))
+	}
+}
+
+// formerTimes returns the other times that an order may have been stored under: those that an import or the live feed
+// gave for it, and those of its first event while it was only a standalone refund.
+func formerTimes(row *table.Order) (all []int64) {
+	for _, version := range orders.Versions(row) {
+		if created := version.Creation(); created != nil && created.AtMs != row.CreatedAtMs {
+			all = append(all, created.AtMs)
+		}
+	}
+	isStandalone := false
+	for _, e := range slices.Backward(row.Entries) {
+		if isStandalone = isStandalone || e.Standalone; isStandalone && event.Type(e.Type) != event.OrderCreated {
+			all = append(all, e.AtMs)
+		}
+	}
+	return all
+}
