@@ -58,7 +58,55 @@ func (e *expiring) Set(key string, data []byte) {
 }
 
 // eachOrder passes every row that the orders table has or had to fn, with all of its labels.
-func (r *run) eachOrder(fn func(id string, row *table.Order)) (err error) {
+func (r *run) eachOrder(fn func(id string, row *table.Order)) error {
+	late, err := r.lateReports()
+	if err != nil {
+		return err
+	}
+	return r.eachRow(func(id string, row *table.Order) {
+		for _, e := range late[id] {
+			if isReportOn(row, e) {
+				row.Entries = append(row.Entries, e)
+			}
+		}
+		if outcome.Start(row) != 0 {
+			row.Labels = append(row.Labels, r.labelsOf(id, row)...)
+			slices.SortStableFunc(row.Labels, func(a, b *table.Entry) int { return cmp.Compare(a.AtMs, b.AtMs) })
+			fn(id, row)
+		}
+	})
+}
+
+// lateReports returns the disputes and other reports on fraud that came after their order had expired, by its id.
+func (r *run) lateReports() (map[string][]*table.Entry, error) {
+	late, hasExpired := map[string][]*table.Entry{}, false
+	r.tried.expired.All(func(string, []byte) bool { hasExpired = true; return false })
+	if !hasExpired {
+		return nil, nil
+	}
+	return late, r.eachRow(func(id string, row *table.Order) {
+		if row.Created || outcome.Start(row) != 0 {
+			return
+		}
+		for _, e := range row.Entries {
+			if outcome.BearsOnFraud(e.EventType(), e.Reason) {
+				late[id] = append(late[id], e)
+			}
+		}
+	})
+}
+
+// isReportOn reports whether a late event is about an order, rather than about another one that had its id.
+func isReportOn(o *table.Order, late *table.Entry) bool {
+	isOther := func(e *table.Entry) bool {
+		return e.EventType().IsPayment() && e.Reference != "" && late.Reference != "" && e.Reference != late.Reference
+	}
+	isSame := func(e *table.Entry) bool { return e.Reference == late.Reference }
+	return o.Created && o.LastAtMs < late.AtMs &&
+		(slices.ContainsFunc(o.Entries, isSame) || !slices.ContainsFunc(o.Entries, isOther))
+}
+
+func (r *run) eachRow(fn func(id string, row *table.Order)) (err error) {
 	read := func(id string, stored []byte) bool {
 		if id[0] == 0 {
 			return true
@@ -68,11 +116,7 @@ func (r *run) eachOrder(fn func(id string, row *table.Order)) (err error) {
 			err = fmt.Errorf("order %s: %w", id, err)
 			return false
 		}
-		if outcome.Start(row) != 0 {
-			row.Labels = append(row.Labels, r.labelsOf(id, row)...)
-			slices.SortStableFunc(row.Labels, func(a, b *table.Entry) int { return cmp.Compare(a.AtMs, b.AtMs) })
-			fn(id, row)
-		}
+		fn(id, row)
 		return true
 	}
 	r.tried.cluster.Each(topology.GroupOrders, read)

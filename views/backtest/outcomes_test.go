@@ -88,6 +88,16 @@ func TestADisputeDoesNotCatchItsOwnOrder(t *testing.T) {
 	}
 }
 
+func TestADisputeCountsAfterItsOrderHasExpired(t *testing.T) {
+	r := runLines(t, Options{Set: ruletest.Compile(t, ruleWith("total > 100"))}, nil, paid(1, "caught", "200.00", "a")+`
+		2026-09-01T10:00 order.created later total=1.00 EUR
+		2026-09-02T10:00 order.created last total=1.00 EUR
+		2026-10-01T10:00 payment.disputed caught amount=200.00 EUR dispute.reason=fraud`)
+	if got := counts(r.All.Outcomes); !strings.HasPrefix(got, "fraud 1/0 good 0/") {
+		t.Errorf("got %s", got)
+	}
+}
+
 func TestADisputeWithThePaymentsTimeCatchesNothing(t *testing.T) {
 	r := runLines(t, Options{Set: ruletest.Compile(t, largeAndDisputed)}, nil,
 		paid(1, "o", "50.00", "a")+"2026-01-01T10:01 payment.disputed o amount=50.00 EUR")
