@@ -344,22 +344,3 @@ func TestOnlyKnownOrdersAreSentForComparison(t *testing.T) {
 		t.Errorf("%+v after %d probes", outlook, w.probes)
 	}
 }
-
-func TestAnImportSaysIfItsOrdersAreTooOldToBeKept(t *testing.T) {
-	for days, isTooOld := range map[int64]bool{30: true, 100 * 365: false} {
-		w := newCurrentWeir()
-		w.status.FactsKeptSeconds = days * 24 * 60 * 60
-		u, err := Understand(t.Context(), filesOf(t, "orders.csv", paidOrders), Options{To: w})
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer u.Close()
-		r, err := Run(t.Context(), u, w, nil)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if strings.Contains(r.Text(), "older than the history") != isTooOld {
-			t.Errorf("with %d days, the report is:\n%s", days, r.Text())
-		}
-	}
-}

@@ -128,22 +128,11 @@ func (u *Understanding) lookAhead(ctx context.Context, o Options, past *past) er
 	if err != nil || doubles != nil || o.To == nil || u.Preview.Events == 0 {
 		return err
 	}
-	u.noteOldOrders(past.status)
 	p, err := u.look(ctx, o.target, past)
 	if err == nil {
 		u.follow(p)
 	}
 	return err
-}
-
-// noteOldOrders says if the files reach back further than weir keeps its history. Such orders show up at first, so
-// their loss would come as a surprise.
-func (u *Understanding) noteOldOrders(s *Status) {
-	since := s.Time.Add(-time.Duration(s.FactsKeptSeconds) * time.Second)
-	if s.FactsKeptSeconds > 0 && u.Preview.Orders > 0 && u.Preview.First.Before(since) {
-		u.Preview.Notes = append(u.Preview.Notes, "orders before "+since.In(s.zone()).Format(time.DateOnly)+" are older "+
-			"than the history that weir keeps (facts.retention). They leave the reports once the import can't be undone")
-	}
 }
 
 // attempt reads the files in one way, unless a question is open that the shop's figures can't answer.
