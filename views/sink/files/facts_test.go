@@ -82,11 +82,11 @@ func TestAStandaloneRefundIsInTheFilesOnceBeforeAndAfterItsOrderArrives(t *testi
 	events, columns := sink.FactTables[2], []string{"type", "total_sales"}
 	s.send("9", "03-05T10", "payment.refunded", `"currency":"JPY","amount":"15","snapshot":{"standalone":true}`)
 	expect(t, s.lake, events, columns, "payment.refunded -15")
-	expect(t, s.lake, sink.FactTables[0], []string{"order_id"})
 
 	s.send("9", "03-01T10", "order.created", `"currency":"JPY","total":"60"`)
 	s.send("9", "03-01T11", "payment.captured", `"currency":"JPY","amount":"60"`)
 	expect(t, s.lake, events, columns, "payment.captured <nil>", "payment.refunded -15", "order.sold 60")
+	expect(t, s.lake, sink.FactTables[0], []string{"order_id"}, "9")
 }
 
 func TestAnOrderLeavesItsFileWhenTheLiveFeedCorrectsAnExportsTime(t *testing.T) {
