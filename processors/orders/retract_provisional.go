@@ -108,8 +108,12 @@ func isMoneySummary(e *table.Entry) bool { return e.Summary && event.Type(e.Type
 
 // horizon returns the time after which nothing can be what a provisional event reports: a refund or dispute that is
 // newer than an export isn't in it. Captures and parcels have no such limit, because shops call an order paid or
-// shipped before the provider or carrier does.
+// shipped before the provider or carrier does. A list of transactions says when each refund was, so its sums include no
+// later one.
 func horizon(e *table.Entry) int64 {
+	if _, is := installmentOf(e); is && event.Type(e.Type) == event.PaymentRefunded && !e.TimeAssumed {
+		return e.AtMs + sameMoment.Milliseconds()
+	}
 	if t := event.Type(e.Type); e.SnapshotAtMs != 0 && (t == event.PaymentRefunded || t == event.PaymentDisputed) {
 		return max(e.SnapshotAtMs, e.AtMs)
 	}
@@ -147,7 +151,7 @@ func allocate(entries []*table.Entry, effects []effect, like *table.Entry) {
 	}
 	convertedAt, most := firstConverted(entries, like), mostCaptured(entries, like)
 	uncoveredAt := func(summary *table.Entry, at int64) int64 {
-		stated := summary.StatedMinor
+		stated := statedByAllFiles(entries, summary)
 		if summary.Imported && convertedAt != 0 && convertedAt <= horizon(summary) {
 			return 0
 		} else if summary.Imported {
@@ -172,6 +176,29 @@ func allocate(entries []*table.Entry, effects []effect, like *table.Entry) {
 		effects[i] = effect{undone: share == 0, amountMinor: share}
 		allocated += share
 	}
+}
+
+func installmentOf(e *table.Entry) (provider.Installment, bool) {
+	if !e.Summary || !e.Imported {
+		return provider.Installment{}, false
+	}
+	return provider.InstallmentOf(e.EventId)
+}
+
+// statedByAllFiles returns what a summary states. An installment's sum also has the earlier ones of other files.
+func statedByAllFiles(entries []*table.Entry, summary *table.Entry) int64 {
+	own, is := installmentOf(summary)
+	if !is {
+		return summary.StatedMinor
+	}
+	var sum int64
+	seen := map[provider.Installment]bool{}
+	for _, e := range entries[:slices.Index(entries, summary)+1] {
+		if other, is := installmentOf(e); is && other.Series == own.Series && isSameMoney(e, summary) && !seen[other] {
+			sum, seen[other] = sum+other.Minor, true
+		}
+	}
+	return max(sum, summary.StatedMinor)
 }
 
 // creditIn returns the part of an imported summary that a gift card or store credit has paid, less the captures that

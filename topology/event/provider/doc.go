@@ -39,6 +39,7 @@
 //	history.go              how a history's events differ from live ones
 //	objects.go              the objects that a provider's API returns, as found in files
 //	exports.go              the rules that the presets for exported files share with the webhooks
+//	installments.go         the ids of imported captures and refunds that add up over several files
 //	traits.go               what an event's id means to the orders group, in terms that name no provider
 //
 // # Event ids
