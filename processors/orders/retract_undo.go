@@ -324,7 +324,9 @@ func undoDeleted(row *table.Order, effects []effect, out *Output) {
 	}
 	for i := 0; standing >= 0 && i < len(effects); i++ {
 		e := row.Entries[i]
-		if t := event.Type(e.Type); (t == event.PaymentCaptured || t == event.PaymentRefunded) && !isFromProcessor(e) {
+		// An import that replaces a payment's own order has the same money in the shop's.
+		isKept := isFromProcessor(e) && !(e.Imported && isFromExport(row.Entries[standing]))
+		if t := event.Type(e.Type); (t == event.PaymentCaptured || t == event.PaymentRefunded) && !isKept {
 			effects[i].undone = true
 		}
 	}
