@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 
 	"weir/topology/event"
 	"weir/topology/metric"
@@ -54,9 +55,13 @@ func stepUndo(old *table.Order, orderID string, u *table.Undo, in *Input, out *O
 	if !row.Created {
 		keepPseudonym(old, row)
 	}
+	// An order that the import has only replaced isn't one of its own.
+	replaces := func(e *table.Entry) bool {
+		return e.EventType() == event.OrderDeleted && strings.HasSuffix(e.EventId, ":"+u.ImportId)
+	}
 	for _, o := range ordersOf(old) {
 		switch next := successor(o, old, row); {
-		case !o.Created:
+		case !o.Created, next.GetCreated() && slices.ContainsFunc(o.Entries, replaces):
 		case next.GetCreated():
 			u.Remaining++
 		default:
