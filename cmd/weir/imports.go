@@ -139,7 +139,7 @@ func (a *app) undoImport(ctx context.Context, from *imports.Remote, id string, w
 			return fmt.Errorf("%w\nthe request is stored, and weir finishes it whenever it runs", err)
 		}
 		if u := r.Undo; u != nil && r.State != imports.StateUndone {
-			done := min(u.Removed+u.Remaining, r.Orders) // an undo also counts the orders that its import has replaced
+			done := min(u.Removed+u.Remaining, r.Orders)
 			progress.show("undoing", cmp.Or(u.Problem, fmt.Sprintf("%d of %d orders", done, r.Orders)))
 		}
 	}
@@ -263,6 +263,7 @@ func undoText(r *imports.Record) string {
 		}
 	}
 	note(u.Remaining-u.Inexact, "order", "kept, with only what other imports or live events reported")
+	note(r.Replaced, "order", "restored that it had replaced, except any that a later import has replaced too")
 	note(u.Inexact, "order", "kept with what this import said, which could no longer be told from the rest")
 	note(r.Orders-u.Removed-u.Remaining, "order", "not found: never sent, or no longer in the orders table, "+
 		"in which case metrics and facts still count them")

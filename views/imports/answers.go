@@ -81,10 +81,12 @@ func (a *Answers) choose(o Option) error {
 	return nil
 }
 
-// accept adds a kind. A remembered "paid" doesn't overrule a given "unpaid", and negative rows keep their first answer.
+// accept adds a kind. A remembered "paid" doesn't overrule a given "unpaid", and negative rows and gift cards
+// keep their first answer.
 func (a *Answers) accept(kind string) {
 	isOverruled := kind == acceptPaid && slices.Contains(a.Accept, acceptUnpaid) ||
-		(kind == acceptRefunds || kind == acceptNotRefunds) && a.negative() != ""
+		(kind == acceptRefunds || kind == acceptNotRefunds) && a.negative() != "" ||
+		(kind == acceptGiftCards || kind == acceptGoods) && hasAny(a.Accept, acceptGiftCards, acceptGoods)
 	if !slices.Contains(a.Accept, kind) && !isOverruled {
 		a.Accept = append(a.Accept, kind)
 	}
@@ -166,11 +168,14 @@ func (a *Answers) Check() (err error) {
 	}
 	kinds := append(crosscheck.Kinds(), acceptSameOrders, acceptFigures, acceptDoubts, acceptSales)
 	for _, pair := range [][2]string{{acceptPaid, acceptUnpaid}, {acceptReplace, acceptAdd},
-		{acceptRefunds, acceptNotRefunds}} {
+		{acceptRefunds, acceptNotRefunds}, {acceptSameSales, acceptAdd}, {acceptGiftCards, acceptGoods},
+		{acceptLaterRefunds, acceptIncludedRefunds}} {
 		if slices.Contains(a.Accept, pair[0]) && slices.Contains(a.Accept, pair[1]) {
 			return fmt.Errorf("--accept: pass either %s or %s, not both", pair[0], pair[1])
 		}
-		kinds = append(kinds, pair[:]...)
+		if kinds = append(kinds, pair[0]); !slices.Contains(kinds, pair[1]) {
+			kinds = append(kinds, pair[1])
+		}
 	}
 	for _, kind := range a.Accept {
 		if !slices.Contains(kinds, kind) {

@@ -131,7 +131,8 @@ var moneyMetrics = [...]string{"gmv", "revenue", "refunds"}
 // overDays returns the query for a metric's total over the import's days.
 func (r *Report) overDays() url.Values {
 	from, to := r.days()
-	return url.Values{"window": {"all"}, "from": {from.Format(time.DateOnly)}, "to": {to.Format(time.DateOnly)}}
+	return url.Values{"window": {"all"}, "tz": {"UTC"}, "from": {from.Format(time.DateOnly)},
+		"to": {to.Format(time.DateOnly)}}
 }
 
 // readMetrics adds up the metrics over the import's days.
@@ -171,7 +172,11 @@ func (im *importing) readMetrics(ctx context.Context, c *census) error {
 func (im *importing) compare(ctx context.Context, before *census) error {
 	r := im.report
 	im.progress(Progress{Checking, 0, int64(len(before.isKnown))})
+	var surplus figures
 	after, err := im.count(ctx, func(i int, want *join.Order, stored []Totals) {
+		if before.isKnown[i] && im.isPart(want) {
+			stored = withoutSurplus(want, stored, &surplus)
+		}
 		r.compareOrder(want, stored, before.isKnown[i])
 		if done := i + 1; done%MaxIDs == 0 || done == len(before.isKnown) {
 			im.progress(Progress{Checking, int64(done), int64(len(before.isKnown))})
@@ -184,9 +189,13 @@ func (im *importing) compare(ctx context.Context, before *census) error {
 	for currency, sum := range after.rows.money {
 		for kind, minor := range sum {
 			if minor != 0 {
-				r.sum(kind, currency).Counted = minor
+				r.sum(kind, currency).Counted = minor - surplus.money[currency][kind]
 			}
 		}
+	}
+	if surplus.orders > 0 {
+		r.Notes = append(r.Notes, "weir has further payments or refunds of "+spelling.Count(surplus.orders, "order")+
+			" from elsewhere, which count too")
 	}
 	if len(r.Differences) == 0 { // the orders agree one by one, so the files' own sums must be at odds with them
 		r.compareSums()
@@ -200,7 +209,41 @@ func (im *importing) compare(ctx context.Context, before *census) error {
 		r.Differences = append(r.Differences, Reason{Text: "events became dead letters during the import", Count: n,
 			Fix: "weir dead-letters lists them with their reasons", Examples: []string{}})
 	}
-	return im.checkOutcome(ctx, *cmp.Or(after.status.CaughtUpAt, &after.status.Time), hasCompany)
+	err = im.checkOutcome(ctx, *cmp.Or(after.status.CaughtUpAt, &after.status.Time), hasCompany)
+	im.noteOthers(ctx, after)
+	return err
+}
+
+// noteOthers says how many other orders weir has on the import's days. Those are the shop's days, as in the dashboard.
+func (im *importing) noteOthers(ctx context.Context, after *census) {
+	r, zone := im.report, after.status.zone()
+	orders := after.metrics.orders
+	if zone != time.UTC {
+		figures, _ := readFigures(ctx, im.to, daysOf(r.First, r.Last, zone))
+		orders = figures.total().Orders
+	}
+	if others := orders - after.rows.orders; others > 0 && r.Orders > 0 {
+		r.Notes = append(r.Notes, "on the same days, weir also has "+spelling.Count(others, "order")+" from elsewhere")
+	}
+}
+
+// isPart reports whether the files are known to have only a part of an order's payments and refunds.
+func (im *importing) isPart(o *join.Order) bool {
+	return o.HasInstallments || im.joining.Known[o.OwnID] != join.Known{}
+}
+
+// withoutSurplus returns a stored row without the captures and refunds that exceed the files', and adds those up.
+func withoutSurplus(want *join.Order, stored []Totals, surplus *figures) []Totals {
+	stored = slices.Clone(stored)
+	for i, t := range stored {
+		more := amounts{0, max(0, t.Captured-want.Captured), max(0, t.Refunded-want.Refunded)}
+		if t.Currency == want.Currency && more != (amounts{}) {
+			stored[i].Captured, stored[i].Refunded = t.Captured-more[1], t.Refunded-more[2]
+			surplus.orders++
+			surplus.add(t.Currency, more)
+		}
+	}
+	return stored
 }
 
 func (r *Report) compareOrder(want *join.Order, stored []Totals, wasKnown bool) {
@@ -301,9 +344,6 @@ func (r *Report) compareMetrics(before, after *census, mayGrow bool) {
 					after.metrics.money[c][kind], func(minor int64) string { return event.FormatMoney(minor, c) })
 			}
 		}
-	}
-	if others := after.metrics.orders - after.rows.orders; others > 0 && r.Orders > 0 {
-		r.Notes = append(r.Notes, "on the same days, weir also has "+spelling.Count(others, "order")+" from elsewhere")
 	}
 	if after.waiting > 0 {
 		r.Notes = append(r.Notes, fmt.Sprintf("weir has stored payments or refunds for %s that it doesn't know. It "+

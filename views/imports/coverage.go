@@ -24,6 +24,11 @@ type coverage struct {
 	perDay   map[string]int    // the number of orders, by the shop's date
 	madeUp   int               // how many of the ids are made up
 	isMadeUp uint64            // the tables that have such ids
+	marks    []uint64          // the orders' keys, and amountKey of their amounts; sorted
+
+	hasOwnIDs        bool // at most half of the ids are made up
+	hasPaymentOrders bool // some orders are made of their payments
+	hasOrphans       bool // some payments or refunds have no order in the tables
 }
 
 // timeOf returns the time that an order may be from: its minute, or its day if it has only a date.
@@ -88,7 +93,7 @@ func (u *Understanding) eachSale(ctx context.Context, c *coverage, see func(*joi
 		if !o.Placed {
 			amount = o.Captured - o.Refunded
 		}
-		if o.Placed || o.IsStandalone || join.IsMadeUp(o.ID) {
+		if o.Placed || o.IsStandalone || join.IsMadeUp(o.OwnID) {
 			see(&o, at, c.saleKey(at, o.Currency, amount))
 		}
 	}
@@ -102,9 +107,10 @@ func (u *Understanding) cover(ctx context.Context, shopZone *time.Location) (*co
 	}
 	c := &coverage{zones: []*time.Location{shopZone, u.zone(), time.UTC}, spans: spans{}, allSpans: spans{},
 		sales: map[uint64]uint64{}, perDay: map[string]int{}}
+	sales := 0
 	err := u.eachSale(ctx, c, func(o *join.Order, at time.Time, key uint64) {
-		c.ids, c.sales[key] = append(c.ids, hashOf(o.ID)), c.sales[key]|o.Tables
-		if join.IsMadeUp(o.ID) {
+		c.sales[key] |= o.Tables
+		if sales++; join.IsMadeUp(o.OwnID) {
 			c.madeUp, c.isMadeUp = c.madeUp+1, c.isMadeUp|o.Tables
 		}
 		c.allSpans.include(o.Tables, c.timeOf(at))
@@ -116,7 +122,18 @@ func (u *Understanding) cover(ctx context.Context, shopZone *time.Location) (*co
 	if err != nil {
 		return nil, err
 	}
+	for o, err := range u.joined.Orders(ctx) {
+		if err != nil {
+			return nil, err
+		}
+		f := fileOrderOf(&o)
+		c.ids, c.marks = append(c.ids, hashOf(f.id)), append(append(c.marks, f.keys...), amountKey(f.currency, f.amount))
+		c.hasPaymentOrders = c.hasPaymentOrders || f.isPlaced && f.isOfPayment
+		c.hasOrphans = c.hasOrphans || !f.isPlaced && !o.IsStandalone
+	}
+	c.hasOwnIDs = 2*c.madeUp <= sales
 	slices.Sort(c.ids)
+	slices.Sort(c.marks)
 	u.covered = c
 	return c, nil
 }

@@ -59,6 +59,7 @@ type Status struct {
 	OrdersKeptSeconds int64 `json:"orders_kept_seconds,omitempty" doc:"orders.retention, after which an import can't be undone"`
 	FactsKeptSeconds  int64 `json:"facts_kept_seconds,omitempty" doc:"facts.retention, after which orders leave reports"`
 	Forecasts         bool  `json:"forecasts,omitempty" doc:"it can say how an import would change Orders and Sales"`
+	ListsOrders       bool  `json:"lists_orders,omitempty" doc:"it can list all orders of a period for an import"`
 	Partitions        int32 `json:"partitions,omitempty" doc:"of orders; the ids of erased orders depend on it"`
 
 	StoredValue event.StoredValue `json:"stored_value,omitzero" required:"false" doc:"the setting, which changes Sales"`

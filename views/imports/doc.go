@@ -26,7 +26,11 @@
 //	outlook.go        what an import would change
 //	coverage.go       the times, ids and amounts of the files' orders, in a compact form
 //	overlap.go        asks about the orders of earlier imports that ids can't match
-//	deletions.go      the orders that an import may replace, and the events that delete and restore them
+//	doubles.go        finds the stored orders that are the files' sales under other ids; pure
+//	attach.go         makes those count once, or asks
+//	later_refunds.go  says whether a refund after the files' last day is in their sums
+//	twice.go          asks about gift cards and sub-orders, whose money one export has twice
+//	deletions.go      the stored orders of its time, and the events that delete and restore them
 //	months.go         Orders and Sales by month, and how events change them; pure
 //	forecast.go       what weir will show for the import's days, and the comparison with what it then shows
 //	record.go         the record of an import, and the list of them

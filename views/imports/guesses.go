@@ -16,8 +16,8 @@ import (
 // A confirmed guess is stored with its import, as the answers that read a table with its header in the same way.
 
 // acceptedByHeader lists the contradictions that come from what a column means, rather than from one file's values.
-var acceptedByHeader = []string{"orders", "repeats", "shipping", "tax", "discount", "lines", "cents", "later", "shipped",
-	"zone", acceptPaid, acceptRefunds, acceptNotRefunds}
+var acceptedByHeader = []string{"orders", "repeats", "shipping", "tax", "discount", "lines", "cents", "later",
+	"shipped", "zone", acceptPaid, acceptRefunds, acceptNotRefunds, acceptGiftCards}
 
 // moneyFields compete for an order's value: a flag for one of them overrules what is remembered for all.
 var moneyFields = []string{"total", "amount", "items.total", "items.price"}
@@ -229,7 +229,8 @@ func (p *past) recallAccepted(a *Answers, files []FileInfo) {
 		if r.stands() && len(r.Guesses) > 0 && hasAll(r.Files, files, contentOf) {
 			for _, kind := range r.Answers.Accept {
 				// These were about other figures, or about the orders that weir had then.
-				if !slices.Contains([]string{acceptFigures, acceptUnpaid, acceptReplace, acceptAdd}, kind) {
+				if !slices.Contains([]string{acceptFigures, acceptUnpaid, acceptReplace, acceptAdd, acceptSameSales,
+					acceptLaterRefunds, acceptIncludedRefunds}, kind) {
 					a.accept(kind)
 				}
 			}

@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"weir/topology/event"
+	"weir/topology/event/provider"
 	"weir/topology/table"
 )
 
@@ -76,6 +78,7 @@ type Match struct {
 	Imports  []string      `json:"imports,omitempty" doc:"the imports that have reported it"`
 	Undoable string        `json:"undoable,omitempty" enum:"newer,none" doc:"if not all, which imports of it could be undone after one more"`
 	Deletion *LastDeletion `json:"deletion,omitempty" doc:"present if an import has replaced the order, now or earlier"`
+	Refunds  []LiveRefund  `json:"live_refunds,omitempty" doc:"its single refunds that no import has reported"`
 }
 
 // How far apart two reports of one order can be.
@@ -98,6 +101,7 @@ func MatchOf(p *Probe, row *table.Order) Match {
 	if o.Created {
 		m.At, m.Currency, m.Ordered = time.UnixMilli(o.CreatedAtMs).UTC(), o.Currency, o.CreatedTotalMinor
 	}
+	m.Refunds = liveRefundsOf(o)
 	change := p.change(o)
 	if m.Deletion != nil && m.Deletion.Deletes { // it doesn't count until the files restore it
 		change = matchNew
@@ -202,11 +206,23 @@ func (p *Probe) conflict(o *table.Order, isUndoable bool) string {
 		if p.isInOtherCurrency(o, e) {
 			return matchOtherCurrency
 		}
-		if !isKnown && !e.Summary && e.AmountMinor == p.Payment.Amount && isMisread(p.Payment.At, e.AtMs) {
+		if !isKnown && p.Payment.isLike(e) && isMisread(p.Payment.At, e.AtMs) {
 			return matchRetimed
 		}
 	}
 	return ""
+}
+
+// isLike reports whether an entry has the payment's amount, and would be added to it.
+func (p *ProbePayment) isLike(e *table.Entry) bool {
+	ours, isInstallment := provider.InstallmentOf(p.EventID)
+	theirs, _ := provider.InstallmentOf(e.EventId)
+	if isInstallment {
+		kind, _, _ := strings.Cut(ours.Name, ":")
+		return ours.Series == theirs.Series && ours.Minor == theirs.Minor && strings.HasPrefix(theirs.Name, kind) &&
+			p.At.Sub(time.UnixMilli(e.AtMs)).Abs() <= zonesSpan
+	}
+	return !e.Summary && e.AmountMinor == p.Amount
 }
 
 // isInOtherCurrency reports whether the files have the money of an imported entry too, but in another currency.

@@ -22,6 +22,7 @@ type Outlook struct {
 	Changed     int64 `json:"changed" doc:"orders that weir has with other amounts, or at an earlier step"`
 	Conflicting int64 `json:"conflicting" doc:"other orders under an id that weir knows; they stop the import"`
 	Replaced    int64 `json:"replaced,omitempty" doc:"orders of earlier imports that the files replace"`
+	Attached    int64 `json:"attached,omitempty" doc:"orders of the files that weir has under other ids; they count once"`
 
 	Changes   []Reason `json:"changes" doc:"how the changed orders differ"`
 	Conflicts []Reason `json:"conflicts" doc:"what stops the import, with the ways out"`
@@ -48,17 +49,25 @@ func (u *Understanding) look(ctx context.Context, to target, past *past) (*plan,
 	if to.matcher == nil || !past.status.KeepsImports {
 		return p, nil
 	}
-	l := &lookout{Understanding: u, plan: p, to: to, findings: map[string]*finding{}, isChanged: map[uint64]bool{}}
+	l := &lookout{Understanding: u, plan: p, to: to, findings: map[string]*finding{}, isChanged: map[uint64]bool{},
+		known: map[string]join.Known{}, isAttached: map[string]bool{}}
 	p.outlook = &Outlook{Changes: []Reason{}, Conflicts: []Reason{}, Replaces: append([]string{}, p.replaced...),
 		Limits: []string{}}
-	if err := u.eachBatch(ctx, func(batch []join.Order) error { return l.add(ctx, probesOf(batch)) }); err != nil {
+	// Somebody who may not import can still make a dry run, with the files' own figures.
+	rivals, err := l.lookAround(ctx, past)
+	if err != nil && !errors.As(err, new(forbidden)) {
+		return nil, err
+	}
+	if err := u.eachBatch(ctx, func(batch []join.Order) error { return l.add(ctx, batch) }); err != nil {
 		return nil, fmt.Errorf("comparing the files with weir's orders: %w", err)
 	}
 	l.judge()
-	// Somebody who may not import can still make a dry run, with the files' own figures.
-	if err := l.lookAtDays(ctx, past); err != nil && !errors.As(err, new(forbidden)) {
+	if len(p.outlook.Conflicts) > 0 {
+		p.question = nil
+	} else if err := l.lookAtDays(ctx, rivals, past); err != nil {
 		return nil, err
 	}
+	p.record.Replaced = max(p.record.Replaced, p.outlook.Replaced)
 	others, err := l.otherOrders(ctx, to)
 	if err != nil {
 		return nil, err
@@ -68,25 +77,41 @@ func (u *Understanding) look(ctx context.Context, to target, past *past) (*plan,
 	return p, nil
 }
 
-// lookAtDays finds the orders that the files may replace, and works out what weir will show for their days.
-func (l *lookout) lookAtDays(ctx context.Context, past *past) error {
-	if l.to.forecaster == nil || !past.status.Forecasts || len(l.plan.outlook.Conflicts) > 0 {
-		return nil
+// lookAround reads weir's orders of the files' time, and gives the files' orders the ids that weir has for the same
+// sales. It returns nil if weir can't list them.
+func (l *lookout) lookAround(ctx context.Context, past *past) (*rivals, error) {
+	if l.to.forecaster == nil || !past.status.Forecasts {
+		return nil, nil
 	}
 	if err := l.addUpMonths(ctx, past.status.zone()); err != nil || l.forecast == nil {
-		return err
+		return nil, err
 	}
-	rivals, undone, err := l.findRivals(ctx, past)
+	r, err := l.findRivals(ctx, past)
+	if err == nil && r.hasAll {
+		err = l.findDoubles(ctx, r, past)
+	}
 	if err != nil {
-		return err
+		return nil, err
 	}
-	l.replace(rivals, past)
-	if l.plan.question != nil {
+	return r, l.rejoin(ctx, l.known)
+}
+
+// lookAtDays finds the orders that the files may replace, and works out what weir will show for their days.
+func (l *lookout) lookAtDays(ctx context.Context, r *rivals, past *past) error {
+	if r == nil {
 		return nil
 	}
-	if err := l.foresee(ctx, past, undone); err != nil {
+	l.replace(r, past)
+	if l.plan.question = cmp.Or(l.plan.question, l.refundsQuestion()); l.plan.question != nil {
+		return nil
+	}
+	if err := l.rejoin(ctx, l.known); err != nil {
+		return err
+	}
+	if err := l.foresee(ctx, past, r.undone); err != nil {
 		return fmt.Errorf("working out what weir will show: %w", err)
 	}
+	l.askAboutArchived(r, past)
 	// Without the shop's figures, the check is that of a resumed import, which may already have the remark.
 	if c := l.plan.record.Check; c.IsMatch() && l.Understanding.match != nil {
 		l.plan.record.Check = c.brief()
@@ -101,10 +126,14 @@ type lookout struct {
 	plan *plan
 	to   target
 
-	orders, known int64
-	orphans       [2]int64            // payments and refunds without an order: the new, and the unchanged
-	findings      map[string]*finding // by Match.Finding, Match.Undoable or withoutStore
-	isChanged     map[uint64]bool     // by the hash of each id that weir has
+	known       map[string]join.Known // by the files' own ids
+	isAttached  map[string]bool       // the stored orders that get the events of an order with another id
+	openRefunds []string              // see compareRefunds
+
+	orders, stored int64
+	orphans        [2]int64            // payments and refunds without an order: the new, and the unchanged
+	findings       map[string]*finding // by Match.Finding, Match.Undoable or withoutStore
+	isChanged      map[uint64]bool     // by the hash of each id that weir has
 }
 
 // withoutStore is the finding that weir has an order under the id that it would have without --store.
@@ -142,7 +171,8 @@ func probesOf(orders []join.Order) (all []Probe) {
 }
 
 // add matches a batch of orders. With a store, it also looks for them under their plain numbers.
-func (l *lookout) add(ctx context.Context, probes []Probe) error {
+func (l *lookout) add(ctx context.Context, batch []join.Order) error {
+	probes := probesOf(batch)
 	l.orders += int64(len(probes))
 	for _, p := range probes {
 		if !p.Placed {
@@ -150,6 +180,14 @@ func (l *lookout) add(ctx context.Context, probes []Probe) error {
 		}
 	}
 	err := l.match(ctx, probes, func(p *Probe, m *Match) {
+		if l.isAttached[p.OrderID] && (m.Finding == matchOtherOrder || m.Finding == matchFarTotal) {
+			m.Finding = matchTime
+		}
+		for i := 0; i < len(batch) && m.Refunds != nil; i++ {
+			if batch[i].ID == p.OrderID {
+				l.compareRefunds(&batch[i], m.Refunds)
+			}
+		}
 		// An earlier import may have the same refund without saying that it is standalone.
 		l.isChanged[hashOf(p.OrderID)] = m.Finding != matchUnchanged || !p.Placed
 		// Another import's restoration isn't enough, because that import may be undone.
@@ -162,7 +200,7 @@ func (l *lookout) add(ctx context.Context, probes []Probe) error {
 			}
 		}
 		if m.Finding != matchNew {
-			l.known++
+			l.stored++
 			l.note(m.Finding, p, m)
 		}
 		if m.Undoable != "" {
@@ -236,11 +274,11 @@ func (l *lookout) count(kind string) int64 {
 // judge sorts the findings into changes and conflicts.
 func (l *lookout) judge() {
 	out := l.plan.outlook
-	out.New, out.Unchanged = l.orders-l.known, l.count(matchUnchanged)
+	out.New, out.Unchanged = l.orders-l.stored, l.count(matchUnchanged)
 	l.plan.movesOrders = l.count(matchTime)+l.count(matchOtherOrder) > 0
 	// A few totals may have been corrected. If many are far off, these are the orders of another till.
 	far := l.count(matchFarTotal)
-	areOthers := far >= 2 && 3*far >= l.known
+	areOthers := far >= 2 && 3*far >= l.stored
 	isAccepted := slices.Contains(l.answers.Accept, acceptSameOrders)
 	for _, kind := range []string{matchOtherOrder, matchOtherCurrency, matchRetimed, matchFarTotal, matchTotal,
 		matchMoney, matchStep, matchTime} {
@@ -322,6 +360,9 @@ func (l *lookout) checkOverlaps() {
 
 // otherOrders returns about how many orders weir has on the import's days, apart from those of the same files.
 func (l *lookout) otherOrders(ctx context.Context, to Destination) (n int64, _ error) {
+	if f := l.plan.forecast; f != nil && f.before != nil { // it has the shop's days
+		return f.before.total().Orders - l.plan.ownOrders, nil
+	}
 	answer, err := to.Metric(ctx, "orders", l.Preview.overDays())
 	if _, is := query.IsParam(err); is { // the metric lacks these days
 		return 0, nil

@@ -25,7 +25,7 @@ type currentWeir struct {
 
 func newCurrentWeir() *currentWeir {
 	w := &currentWeir{steppedWeir: newSteppedWeir()}
-	w.status.KeepsImports, w.status.Forecasts = true, true
+	w.status.KeepsImports, w.status.Forecasts, w.status.ListsOrders = true, true, true
 	return w
 }
 

@@ -12,6 +12,7 @@ import (
 	"weir/internal/files/crosscheck"
 	"weir/topology/sheet/join"
 	"weir/topology/spelling"
+	"weir/views/query"
 )
 
 // An order without an id gets one that is made from its cells, so two exports may have one sale under two ids. An
@@ -38,7 +39,7 @@ func (u *Understanding) doubleQuestions(ctx context.Context, shopZone *time.Loca
 	var others [64]uint64
 	err = u.eachSale(ctx, c, func(o *join.Order, at time.Time, key uint64) {
 		rivals, table := c.tablesAt(at, isRefund(o))&^o.Tables, bits.TrailingZeros64(o.Tables)
-		if !join.IsMadeUp(o.ID) {
+		if !join.IsMadeUp(o.OwnID) {
 			rivals &= c.isMadeUp
 		}
 		if rivals != 0 {
@@ -65,104 +66,134 @@ func (u *Understanding) doubleQuestions(ctx context.Context, shopZone *time.Loca
 	return nil, err
 }
 
-// rivals holds what earlier imports have in the time of the files.
+// rivals holds what weir has in the time of the files.
 type rivals struct {
 	*coverage                  // of the files; nil if there are no rivals
-	lacking    []importedOrder // that the files don't have
-	shared     map[string]int  // by date: the number of orders that the files have too
-	all, alike map[string]int  // by import: its orders, and those that the files have, or seem to
+	lacking   []*importedOrder // of earlier imports, which the files don't have
+	shared    map[string]int   // by date: the number of orders that the files have too
+	all, seen map[string]int   // by import: its orders, and those that the files have, or seem to
+	strangers
+
+	undone monthly // how undoing the imports that go changes the figures
+	hasAll bool    // weir has listed all its orders, and not only those that an import may replace
+	placed int64   // their number on the files' days
 }
 
-// findRivals reads the orders of earlier imports in the time of the files, unless the list of imports shows that there
-// are none. It also returns how undoing the imports that go changes the figures.
-func (l *lookout) findRivals(ctx context.Context, past *past) (_ *rivals, undone monthly, _ error) {
-	r, undone := &rivals{shared: map[string]int{}, all: map[string]int{}, alike: map[string]int{}}, monthly{}
-	days, gone := l.forecast.days, l.plan.gone()
-	hasOurDays := func(earlier Record) bool {
-		return earlier.State != StateUndone && days.overlaps(period{earlier.First.Add(-day), earlier.Last.Add(day)})
-	}
-	if !slices.ContainsFunc(past.records, hasOurDays) {
-		return r, undone, nil
-	}
+// refundedWithin is how long before the files' days weir looks for the order of a payment or refund that has none.
+const refundedWithin = 180 * day
+
+// findRivals reads the stored orders in the time of the files, unless weir is known to have none.
+func (l *lookout) findRivals(ctx context.Context, past *past) (*rivals, error) {
+	r := &rivals{shared: map[string]int{}, all: map[string]int{}, seen: map[string]int{}, undone: monthly{},
+		hasAll: past.status.ListsOrders, strangers: strangers{times: map[string][]time.Time{},
+			isKnown: map[uint64]bool{}, replaced: map[uint64]time.Time{}}}
+	days := l.forecast.days
 	c, err := l.cover(ctx, days.From.Location())
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	r.coverage = c
-	request := importedRequest{Days: days, Store: l.answers.Store, OnlyMadeUp: 2*c.madeUp <= len(c.ids), Without: gone}
+	around := period{days.From.Add(-untilBooked), days.To.Add(untilBooked)}
+	if c.hasOrphans {
+		around.From = days.From.Add(-refundedWithin)
+	}
+	hasOurDays := func(earlier Record) bool {
+		return earlier.State != StateUndone && around.overlaps(period{earlier.First, earlier.Last.Add(day)})
+	}
+	if !slices.ContainsFunc(past.records, hasOurDays) && (!r.hasAll || hasNoOrders(ctx, l.to, around)) {
+		return r, nil
+	}
+	request := importedRequest{Days: days, Store: l.answers.Store, OnlyMadeUp: c.hasOwnIDs, Without: l.plan.gone()}
+	if r.hasAll {
+		request.OnlyMadeUp, request.Around = false, &around
+	}
 	for {
 		page, err := l.to.forecaster.importedOrders(ctx, request)
 		if err != nil {
-			return nil, nil, fmt.Errorf("reading the orders of earlier imports: %w", err)
+			return nil, fmt.Errorf("reading weir's orders of the same days: %w", err)
 		}
-		undone.addAll(page.Undone, 1)
+		r.undone.addAll(page.Undone, 1)
+		r.placed += page.Placed
 		for _, o := range page.Orders {
-			r.add(o)
+			r.add(&o)
 		}
 		request.Cursor = page.Cursor
 		if page.Cursor == "" {
-			return r, undone, nil
+			return r, nil
 		}
 	}
 }
 
-func (o *importedOrder) isRefund() bool { return o.Amount < 0 }
+// hasNoOrders reports whether the metric orders shows that weir has none in a period.
+func hasNoOrders(ctx context.Context, to Destination, p period) bool {
+	answer, err := to.Metric(ctx, "orders", (&Report{First: p.From, Last: p.To}).overDays())
+	return err == nil && answer != nil && !slices.ContainsFunc(answer.Series, func(s query.Series) bool {
+		return slices.ContainsFunc(s.Points, func(p query.Point) bool { return p.Count > 0 })
+	})
+}
 
-func (r *rivals) add(o importedOrder) {
-	if r.tablesAt(o.At, o.isRefund()) == 0 {
+func (r *rivals) add(o *importedOrder) {
+	_, isInFiles := slices.BinarySearch(r.ids, hashOf(o.OrderID))
+	r.strangers.add(r.coverage, o, isInFiles)
+	if o.IsFixed || o.IsOfOtherStore || o.IsUnplaced || r.hasOwnIDs && !join.IsMadeUp(o.OrderID) ||
+		r.tablesAt(o.At, o.isRefund()) == 0 {
 		return
 	}
-	_, isInFiles := slices.BinarySearch(r.ids, hashOf(o.OrderID))
 	if !isInFiles {
 		r.lacking = append(r.lacking, o)
-	} else if !o.isRefund() {
+	} else if !o.isRefund() && !o.isReplaced() {
 		r.shared[r.dateOf(o.At)]++
 	}
 	for _, id := range o.Imports {
 		r.all[id]++
 		if isInFiles || r.sales[r.saleKey(o.At, o.Currency, o.Amount)] != 0 {
-			r.alike[id]++
+			r.seen[id]++
 		}
 	}
 }
 
-// ofSameKind returns the imports that may have the files' sales. One of their files has one of the given headers, or many
-// of their orders have a counterpart in the files.
-func (r *rivals) ofSameKind(headers map[string]bool, records []Record) map[string]bool {
-	isOurs := func(f FileInfo) bool { return headers[f.Header] }
-	same := map[string]bool{}
-	for _, earlier := range records {
-		alike := r.alike[earlier.ID]
-		same[earlier.ID] = slices.ContainsFunc(earlier.Files, isOurs) ||
-			alike > 0 && crosscheck.AreMany(alike, r.all[earlier.ID])
+// ofSameKind returns the lacking orders of the imports that may have the files' sales. One of such an import's files
+// has the header of one of ours, or many of its orders have a counterpart in ours. A provider's payments are never all
+// of a shop's sales, so they replace none of its orders.
+func (l *lookout) ofSameKind(r *rivals, past *past) []*importedOrder {
+	same := l.withOurHeaders(past)
+	for id, seen := range r.seen {
+		same[id] = same[id] || crosscheck.AreMany(seen, r.all[id]) && !(r.hasAll && r.hasPaymentOrders)
 	}
-	return same
+	return slices.DeleteFunc(slices.Clone(r.lacking), func(o *importedOrder) bool {
+		return !slices.ContainsFunc(o.Imports, func(id string) bool { return same[id] })
+	})
+}
+
+// withOurHeaders returns the imports that have a file of sales with the header of one of ours.
+func (l *lookout) withOurHeaders(past *past) map[string]bool {
+	isOurs, all := func(f FileInfo) bool { return l.source.saleHeaders[f.Header] }, map[string]bool{}
+	for _, earlier := range past.records {
+		all[earlier.ID] = slices.ContainsFunc(earlier.Files, isOurs)
+	}
+	return all
 }
 
 // replace plans to delete the orders that the files take the place of, or asks whether they do. It also deletes those
 // again that another import has deleted, so that they stay away if that one is undone.
 func (l *lookout) replace(r *rivals, past *past) {
-	p, isSameKind := l.plan, r.ofSameKind(l.source.saleHeaders, past.records)
-	var counting []importedOrder
-	for _, o := range r.lacking {
+	p := l.plan
+	var counting []*importedOrder
+	for _, o := range l.ofSameKind(r, past) {
 		switch {
-		case !slices.ContainsFunc(o.Imports, func(id string) bool { return isSameKind[id] }):
-		case o.Deletion == nil || !o.Deletion.Deletes:
+		case !o.isReplaced():
 			counting = append(counting, o)
 		case o.Deletion.ImportID != p.record.ID:
-			p.deletions = append(p.deletions, newDeletion(o.OrderID, o.Deletion.At, false))
+			p.deletions = append(p.deletions, o.deletion())
 		}
 	}
 	switch {
 	case len(counting) == 0, slices.Contains(l.answers.Accept, acceptAdd):
 	case slices.Contains(l.answers.Accept, acceptReplace):
 		for _, o := range counting {
-			if o.Deletion != nil {
-				o.At = o.Deletion.At
-			}
-			p.deletions = append(p.deletions, newDeletion(o.OrderID, o.At, false))
+			p.deletions = append(p.deletions, o.deletion())
 		}
-		p.outlook.Replaced = int64(len(counting))
+		p.outlook.Replaced += int64(len(counting))
 	default:
 		p.question = r.question(counting, p.outlook.Unchanged+p.outlook.Changed)
 	}
@@ -170,7 +201,7 @@ func (l *lookout) replace(r *rivals, past *past) {
 
 // remarkOnLoss returns a remark on the first day on which replacing some orders would leave fewer, or "". An export
 // that has only dates may start or end in the middle of a day.
-func (r *rivals) remarkOnLoss(lacking []importedOrder) string {
+func (r *rivals) remarkOnLoss(lacking []*importedOrder) string {
 	inWeir := maps.Clone(r.shared)
 	for _, o := range lacking {
 		if !o.isRefund() {
@@ -188,7 +219,7 @@ func (r *rivals) remarkOnLoss(lacking []importedOrder) string {
 
 // question asks what becomes of some orders that the files lack. The argument known is the number of the files' orders
 // that weir has.
-func (r *rivals) question(lacking []importedOrder, known int64) *Question {
+func (r *rivals) question(lacking []*importedOrder, known int64) *Question {
 	worth, from := monthly{}, map[string]bool{}
 	for _, o := range lacking {
 		from[o.Imports[0]] = true
@@ -196,7 +227,7 @@ func (r *rivals) question(lacking []importedOrder, known int64) *Question {
 			worth.add("", o.Currency, o.Amount)
 		}
 	}
-	byTime := func(a, b importedOrder) int { return a.At.Compare(b.At) }
+	byTime := func(a, b *importedOrder) int { return a.At.Compare(b.At) }
 	first, last := r.dateOf(slices.MinFunc(lacking, byTime).At), r.dateOf(slices.MaxFunc(lacking, byTime).At)
 	imports, orders := slices.Sorted(maps.Keys(from)), spelling.Count(len(lacking), "order")
 	add := "they are further sales: keep weir's " + orders + " too"

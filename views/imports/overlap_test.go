@@ -444,3 +444,43 @@ func figuresOfDays(sales []sale, exports map[string]businessExport) string {
 	}
 	return figures.total().String()
 }
+
+// archivedWeir shows its orders in the facts, but has none of them in its table.
+type archivedWeir struct{ *currentWeir }
+
+func (archivedWeir) importedOrders(context.Context, importedRequest) (*importedPage, error) {
+	return newImportedPage(), nil
+}
+
+func TestReplacedOrdersAreNotAmongThoseThatADayWouldLose(t *testing.T) {
+	w := newCurrentWeir()
+	w.mustLoad(t, Answers{}, "a.csv", tillExport(1, 10, "left"))
+	w.mustLoad(t, replacing, "b.csv", tillExport(5, 12, "right"))
+	u, err := Understand(t.Context(), filesOf(t, "a.csv", tillExport(1, 10, "left")), Options{To: w})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer u.Close()
+	if got := outcomeOf(u); !strings.Contains(got, "weir has 6 orders") || strings.Contains(got, "But on") {
+		t.Errorf("got %s", got)
+	}
+}
+
+func TestAnImportIsDescribedInTheShopsZone(t *testing.T) {
+	const header = "Order ID,Created at,Total,Currency,Status\n"
+	w := newCurrentWeir()
+	w.status.TimeZone = "America/Los_Angeles"
+	w.mustLoad(t, Answers{}, "a.csv", header+"1,2024-03-13 20:00,10.50,EUR,paid\n")
+	u, err := Understand(t.Context(), filesOf(t, "b.csv", header+"2,2024-03-14 09:00,20.50,EUR,paid\n"), Options{To: w})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer u.Close()
+	var shown strings.Builder
+	if err := u.Print(&shown); err != nil || !strings.Contains(shown.String(), "2024-03-14T09:00:00-07:00") {
+		t.Errorf("got %v and:\n%s", err, &shown)
+	}
+	if r, err := Run(t.Context(), u, w, nil); err != nil || strings.Contains(r.Text(), "from elsewhere") {
+		t.Errorf("got %v and %+v", err, r)
+	}
+}

@@ -74,7 +74,7 @@ type plan struct {
 	ownOrders   int64     // of the earlier imports that are resumed or go
 
 	deletions []deletion // are sent before the files' events
-	question  *Question  // nil unless it is open whether the files replace earlier orders
+	question  *Question  // nil unless it is open how the files relate to weir's orders
 	forecast  *forecast  // nil if weir can't make one
 }
 
@@ -123,7 +123,7 @@ func newPlan(u *Understanding, past *past) *plan {
 		case !earlier.stands() || !isShared:
 		case isSame:
 			if p.record.ID == "" {
-				p.record.ID, resumed = earlier.ID, earlier.Guesses
+				p.record.ID, p.record.Replaced, resumed = earlier.ID, earlier.Replaced, earlier.Guesses
 				if p.ownOrders += earlier.Orders; !u.answers.areGiven() { // nothing new is known about it
 					p.record.Check = earlier.Check
 				}
@@ -168,7 +168,7 @@ func hasSameSums(a, b *Record) bool {
 }
 
 // identify returns the files that are read, each with the hashes of its content and of how it is read.
-func (s *survey) identify(ctx context.Context, files []File, store string) (all []FileInfo, _ error) {
+func (s *survey) identify(ctx context.Context, files []File, a *Answers) (all []FileInfo, _ error) {
 	s.saleHeaders = map[string]bool{}
 	for _, f := range files {
 		if !s.isUsed[f.Path] && !slices.ContainsFunc(s.events, func(e File) bool { return e.Path == f.Path }) {
@@ -191,12 +191,15 @@ func (s *survey) identify(ctx context.Context, files []File, store string) (all 
 		for i := range mappings {
 			mappings[i].File = ""
 		}
-		info.Header, info.Reading = shortHash(headers), shortHash([]any{mappings, store})
+		info.Header, info.Reading = shortHash(headers), shortHash([]any{mappings, a.Store})
 		if hasSales {
 			s.saleHeaders[info.Header] = true
 		}
 		if s.assumesPaid {
 			info.Reading = shortHash([]string{info.Reading, acceptPaid})
+		}
+		if slices.Contains(a.Accept, acceptGiftCards) {
+			info.Reading = shortHash([]string{info.Reading, acceptGiftCards})
 		}
 		all = append(all, info)
 	}

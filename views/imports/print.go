@@ -95,7 +95,10 @@ func (o *Outlook) text() string {
 		fmt.Fprintf(&b, "  replaces: import %s, which read the same files in another way, is undone first\n", printable(id))
 	}
 	if o.Replaced > 0 {
-		fmt.Fprintf(&b, "  replaces: %s of earlier imports, which the files lack\n", spelling.Count(o.Replaced, "order"))
+		fmt.Fprintf(&b, "  replaces: %s of earlier imports\n", spelling.Count(o.Replaced, "order"))
+	}
+	if o.Attached > 0 {
+		fmt.Fprintf(&b, "  counts once: %s that weir has under other ids\n", spelling.Count(o.Attached, "order"))
 	}
 	for _, limit := range o.Limits {
 		fmt.Fprintf(&b, "  limit: %s\n", printable(limit))
@@ -130,7 +133,7 @@ func (u *Understanding) Print(out io.Writer) error {
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	printTables(w, u.Tables)
 	for _, events := range u.Samples {
-		if err := printSample(w, events); err != nil {
+		if err := printSample(w, events, zoneNamed(u.TimeZone)); err != nil {
 			return err
 		}
 	}
@@ -142,8 +145,8 @@ func (u *Understanding) Print(out io.Writer) error {
 	return w.Flush()
 }
 
-// printSample writes the events of one order.
-func printSample(w io.Writer, events []json.RawMessage) error {
+// printSample writes the events of one order, with their times in a zone.
+func printSample(w io.Writer, events []json.RawMessage, zone *time.Location) error {
 	for i, data := range events {
 		var e struct {
 			Type, Time, Currency string
@@ -159,6 +162,9 @@ func printSample(w io.Writer, events []json.RawMessage) error {
 		}
 		if i == 0 {
 			fmt.Fprintf(w, "For example, order %s:\n", printable(e.OrderID))
+		}
+		if at, err := time.Parse(time.RFC3339Nano, e.Time); err == nil {
+			e.Time = at.In(zone).Format(time.RFC3339Nano)
 		}
 		if e.Snapshot.TimeAssumed {
 			date, _, _ := strings.Cut(e.Time, "T")

@@ -44,6 +44,7 @@ type Record struct {
 	First  time.Time `json:"first,omitzero" doc:"time of the first event"`
 	Last   time.Time `json:"last,omitzero" doc:"time of the last event"`
 
+	Replaced  int64     `json:"orders_replaced,omitempty" doc:"orders of earlier imports that it has replaced"`
 	Limits    []string  `json:"limits,omitempty" doc:"what an undo can't take back exactly, as sentences"`
 	UndoUntil time.Time `json:"undo_until" readOnly:"true" doc:"after this, its orders may have been archived"`
 	Undo      *Undo     `json:"undo,omitempty" readOnly:"true" doc:"present when undoing or undone"`

@@ -1,12 +1,14 @@
 package imports
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"weir/internal/figures/derived"
 	"weir/processors/orders"
@@ -40,7 +42,7 @@ func (s *Routes) registerForecast(r route.Router) {
 	route.Add(r, access.Admin, route.Op{ID: "list-imported-orders", Path: "POST /v1/imported-orders", Tag: "imports",
 		Audit: access.ActionView, Queued: true, Summary: "List the orders of a period that only imports have reported",
 		Errors:      []int{422, 503},
-		Description: "An import uses it to find the orders that it may replace. A page can be empty." + who},
+		Description: "An import uses it to find the orders that it may replace or repeat. A page can be empty." + who},
 		func(ctx context.Context, in *importedInput) (out *importedOutput, err error) {
 			if err := s.checkImporter(in.Request()); err != nil {
 				return nil, err
@@ -138,7 +140,7 @@ func (d destination) importedOrders(ctx context.Context, request importedRequest
 // prefix returns what all ids that matter to the request start with. The orders of an undone import may have any id.
 func (r *importedRequest) prefix() string {
 	switch {
-	case len(r.Without) > 0:
+	case len(r.Without) > 0, r.Around != nil:
 		return ""
 	case r.OnlyMadeUp:
 		return join.InStore(r.Store, join.MadeUpPrefix)
@@ -152,22 +154,28 @@ func newImportedPage() *importedPage {
 
 // add lists a row if the request selects it, and adds what the undoing of imports changes in it.
 func (p *importedPage) add(r *importedRequest, id string, stored *table.Order) error {
-	if stored.Provenance == nil {
+	if stored.Provenance == nil && r.Around == nil {
 		return nil
+	}
+	for _, o := range append(slices.Clip(stored.Earlier), stored) {
+		if r.Around != nil && o.Created && o.DeletedAtMs() == 0 && r.Days.has(time.UnixMilli(o.CreatedAtMs)) {
+			p.Placed++
+		}
 	}
 	row, err := orders.Without(stored, r.Without...)
 	if row != stored {
 		p.Undone.addRow(stored, r.Days, -1)
 		p.Undone.addRow(row, r.Days, 1)
 	}
-	if row == nil || r.OnlyMadeUp && !join.IsMadeUp(id) {
+	if row == nil || !row.HasEvents() || r.OnlyMadeUp && !join.IsMadeUp(id) ||
+		!strings.HasPrefix(id, join.InStore(r.Store, "")) {
 		return err
 	}
-	// A file may name a store in a column, which doesn't make it part of the id.
-	isOfStore := func(e *table.Entry) bool { return e.Store != "" && strings.HasPrefix(id, join.InStore(e.Store, "")) }
-	isSelected := strings.HasPrefix(id, join.InStore(r.Store, "")) &&
-		(r.Store != "" || !slices.ContainsFunc(row.Entries, isOfStore))
-	if o, ok := importedOrderOf(id, row); ok && isSelected && r.Days.overlaps(period{o.At, o.At.Add(day)}) {
+	at := time.UnixMilli(cmp.Or(row.CreatedAtMs, row.Entries[0].AtMs))
+	if !cmp.Or(r.Around, &r.Days).overlaps(period{at, at.Add(day)}) {
+		return nil
+	}
+	if o := importedOrderOf(id, r.Store, row); r.Around != nil || !o.IsFixed && !o.IsUnplaced && !o.IsOfOtherStore {
 		p.Orders = append(p.Orders, o)
 	}
 	return nil

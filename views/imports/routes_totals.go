@@ -92,6 +92,7 @@ func (d destination) Status(ctx context.Context) (*Status, error) {
 	out.KeepsImports, out.OrdersKeptSeconds = true, int64(s.OrderRetention/time.Second)
 	out.FactsKeptSeconds = int64(s.FactsRetention / time.Second)
 	out.Forecasts, out.StoredValue = s.Page != nil && s.Figure != nil, s.StoredValue
+	out.ListsOrders = out.Forecasts
 	if s.Partitions != nil {
 		out.Partitions = s.Partitions()
 	}

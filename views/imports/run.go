@@ -12,7 +12,6 @@ import (
 
 	"weir/internal/support/rush"
 	"weir/topology/retry"
-	"weir/views/query"
 )
 
 // ErrDemo means that the destination has the demo shop's data.
@@ -143,17 +142,10 @@ func (im *importing) stoppedEarly(err error) error {
 
 // lagLimit returns the backlog at which sending pauses. It is larger if weir is known to have no recent orders.
 func (im *importing) lagLimit(ctx context.Context, now time.Time) int64 {
-	recent := Report{First: now.Add(-quietFor), Last: now}
-	answer, err := im.to.Metric(ctx, "orders", recent.overDays())
-	if err != nil || answer == nil {
-		return maxLag
+	if hasNoOrders(ctx, im.to, period{now.Add(-quietFor), now}) {
+		return maxQuietLag
 	}
-	for _, s := range answer.Series {
-		if slices.ContainsFunc(s.Points, func(p query.Point) bool { return p.Count > 0 }) {
-			return maxLag
-		}
-	}
-	return maxQuietLag
+	return maxLag
 }
 
 // send sends so many events in batches, and pauses whenever weir is more than lagLimit records behind.

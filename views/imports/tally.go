@@ -68,7 +68,7 @@ func (u *Understanding) tally(ctx context.Context) error {
 		if at := cmp.Or(o.PlacedAt, o.At); at != 0 && (o.Placed || u.Preview.Orders == 0) {
 			first, last = min(cmp.Or(first, at), at), max(last, at)
 		}
-		previous, u.hasMadeUpIDs = o.ID, u.hasMadeUpIDs || join.IsMadeUp(o.ID)
+		previous, u.hasMadeUpIDs = o.ID, u.hasMadeUpIDs || join.IsMadeUp(o.OwnID)
 		k := kind{o.Currency, o.Statuses,
 			[...]bool{g.IsCancelled, g.IsPaid, g.IsFree, g.IsFailed, g.IsReturned, g.IsStandalone}}
 		if !o.Placed {
@@ -111,7 +111,7 @@ func (s *survey) countStatuses(groups []crosscheck.OrderGroup) (all []StatusCoun
 			if g.Orders == 0 {
 				continue
 			}
-			c := findStatus(&all, inputs, column, g.Statuses[column])
+			c := findStatus(&all, inputs, column, g.Statuses[column], true)
 			if c == nil {
 				continue
 			}
@@ -138,7 +138,7 @@ func (u *Understanding) listOtherStatuses() {
 	inputs := u.source.inputs()
 	for column, values := range u.joined.Statuses {
 		for _, value := range slices.Sorted(maps.Keys(values)) {
-			if c := findStatus(&u.Statuses, inputs, column, join.HideEmails(value)); c != nil {
+			if c := findStatus(&u.Statuses, inputs, column, join.HideEmails(value), false); c != nil {
 				c.Rows += values[value]
 			} else if derived, ok := derivedStatus(inputs, column, value); ok {
 				derived.Rows = values[value]
@@ -165,17 +165,22 @@ func derivedStatus(inputs []join.Input, column, value string) (c StatusCount, ok
 }
 
 // findStatus returns a status in a list, to which it adds a missing one. It returns nil if --status can't change it.
-func findStatus(all *[]StatusCount, inputs []join.Input, column, value string) *StatusCount {
+// Tables of orders and of payments may have columns of the same name, each with its own statuses.
+func findStatus(all *[]StatusCount, inputs []join.Input, column, value string, isOfOrder bool) *StatusCount {
 	isSame := func(c StatusCount) bool { return c.Column == column && isLike(value)(c.Value) }
 	if i := slices.IndexFunc(*all, isSame); i >= 0 {
 		return &(*all)[i]
 	}
-	from := slices.IndexFunc(inputs, func(in join.Input) bool {
-		return in.Mapping.Statuses[column] != nil && slices.Contains(in.Table.Header, column)
+	inputs = slices.DeleteFunc(slices.Clone(inputs), func(in join.Input) bool {
+		return in.Mapping.Statuses[column] == nil || !slices.Contains(in.Table.Header, column)
 	})
-	if from < 0 { // a preset computes it
+	if len(inputs) == 0 { // a preset computes it
 		return nil
 	}
+	from := max(0, slices.IndexFunc(inputs, func(in join.Input) bool {
+		_, isKnown := crosscheck.StepsOf(in.Mapping.Statuses[column], value)
+		return isOfOrder && isOfOrders(&in.Mapping) || !isOfOrder && isKnown
+	}))
 	m := &inputs[from].Mapping
 	steps, isKnown := crosscheck.StepsOf(m.Statuses[column], value)
 	methods, _ := inputsOf(inputs[from].Table.Header, m, m.Columns["method"])
@@ -231,6 +236,24 @@ func (u *Understanding) statusQuestions(fit *crosscheck.Fit) (all []Question) {
 		}
 	}
 	return all
+}
+
+// openStatusQuestions asks about the statuses that a preset leaves to the user.
+func (u *Understanding) openStatusQuestions() (all []Question) {
+	for _, c := range u.Statuses {
+		if !c.IsKnown && u.source.leavesOpen(c.Column) {
+			all = append(all, c.question("whose amounts may not allow for that"))
+		}
+	}
+	return all
+}
+
+// leavesOpen reports whether a preset reads a column of statuses, but leaves all their meanings to the user.
+func (s *survey) leavesOpen(column string) bool {
+	return slices.ContainsFunc(s.inputs(), func(in join.Input) bool {
+		_, hasEmpty := in.Mapping.Statuses[column][""]
+		return in.Mapping.Computed != nil && hasEmpty && len(in.Mapping.Statuses[column]) == 1
+	})
 }
 
 // doubtQuestions asks about the first doubt that concerns over a fifth of a table's rows.

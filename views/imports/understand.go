@@ -124,8 +124,11 @@ func (u *Understanding) lookAhead(ctx context.Context, o Options, past *past) er
 		return err
 	}
 	doubles, err := u.doubleQuestions(ctx, zone)
-	u.Questions = append(u.Questions, doubles...)
-	if err != nil || doubles != nil || o.To == nil || u.Preview.Events == 0 {
+	if err == nil && doubles == nil {
+		doubles, err = u.paymentQuestions(ctx, zone)
+	}
+	u.Questions = append(u.Questions, slices.Concat(doubles, u.twiceQuestions(), u.openStatusQuestions())...)
+	if err != nil || len(u.Questions) > 0 || o.To == nil || u.Preview.Events == 0 {
 		return err
 	}
 	p, err := u.look(ctx, o.target, past)
@@ -137,7 +140,7 @@ func (u *Understanding) lookAhead(ctx context.Context, o Options, past *past) er
 
 // attempt reads the files in one way, unless a question is open that the shop's figures can't answer.
 func attempt(ctx context.Context, files []File, o Options, past *past) (_ *Understanding, err error) {
-	u := &Understanding{Sample: []json.RawMessage{}, isConfirmed: o.isConfirmed}
+	u := &Understanding{Sample: []json.RawMessage{}, isConfirmed: o.isConfirmed, TimeZone: zoneNamed(o.ShopZone).String()}
 	s, err := u.survey(ctx, files, &o, past)
 	if err != nil {
 		return nil, err
@@ -170,7 +173,7 @@ func (u *Understanding) survey(ctx context.Context, files []File, o *Options, pa
 	if err != nil {
 		return nil, err
 	}
-	if u.files, err = s.identify(ctx, files, o.Store); err != nil {
+	if u.files, err = s.identify(ctx, files, &o.Answers); err != nil {
 		return nil, err
 	}
 	u.Tables = s.describe(ctx)
@@ -184,7 +187,7 @@ func (u *Understanding) survey(ctx context.Context, files []File, o *Options, pa
 		if s, err = newSurvey(ctx, files, *o, false); err != nil {
 			return nil, err
 		}
-		if u.files, err = s.identify(ctx, files, o.Store); err != nil {
+		if u.files, err = s.identify(ctx, files, &o.Answers); err != nil {
 			return nil, err
 		}
 		u.Tables = s.describe(ctx)
@@ -214,21 +217,35 @@ func (u *Understanding) survey(ctx context.Context, files []File, o *Options, pa
 func (u *Understanding) joinTables(ctx context.Context, inputs []join.Input, parts map[string]map[string]string,
 	o Options, now time.Time,
 ) (err error) {
-	options := join.Options{ImportedAt: now, TempDir: o.TempDir, Store: o.Store, SteadyIDs: o.To != nil || o.isEmpty,
-		Partitions: o.partitions, Parts: parts,
-		Progress: func(rows int64) { o.Progress(Progress{Stage: Reading, Done: rows}) }}
-	if u.joined, err = join.Run(ctx, inputs, options); err != nil || o.To == nil {
+	u.inputs, u.joining = inputs, join.Options{ImportedAt: now, TempDir: o.TempDir, Store: o.Store,
+		SteadyIDs: o.To != nil || o.isEmpty, Partitions: o.partitions, Parts: parts,
+		GiftCards: slices.Contains(o.Accept, acceptGiftCards),
+		Progress:  func(rows int64) { o.Progress(Progress{Stage: Reading, Done: rows}) }}
+	if err := u.join(ctx); err != nil {
 		return err
 	}
-	options.KeptIDs, err = knownIDs(ctx, o.target, u.joined.FormerIDs(ctx))
-	if err != nil || len(options.KeptIDs) == 0 {
+	if u.subOrders, err = u.findSubOrders(ctx); slices.Contains(o.Accept, acceptSameSales) {
+		u.joining.SubOrders = u.subOrders
+	}
+	if err == nil && o.To != nil {
+		u.joining.KeptIDs, err = knownIDs(ctx, o.target, u.joined.FormerIDs(ctx))
+	}
+	if err != nil || len(u.joining.KeptIDs)+len(u.joining.SubOrders) == 0 {
 		return err
 	}
-	if err := u.Close(); err != nil {
+	return u.join(ctx)
+}
+
+// join joins the rows with the current options, in place of any earlier result.
+func (u *Understanding) join(ctx context.Context) error {
+	joined, err := join.Run(ctx, u.inputs, u.joining)
+	if err != nil {
 		return err
 	}
-	u.joined, err = join.Run(ctx, inputs, options)
-	return err
+	if u.joined, joined = joined, u.joined; joined != nil {
+		return joined.Close()
+	}
+	return nil
 }
 
 // knownIDs returns those of the order ids that weir has. That includes erased orders whose import was undone, because

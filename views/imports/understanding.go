@@ -51,6 +51,8 @@ type Understanding struct {
 	Statuses  []StatusCount     `json:"statuses,omitempty" doc:"the orders by status"`
 	Outlook   *Outlook          `json:"outlook,omitempty" doc:"what would change in weir; absent until that is known"`
 
+	TimeZone string `json:"time_zone,omitempty" doc:"the shop's time zone, in which to show the samples"`
+
 	Samples [][]json.RawMessage `json:"samples,omitempty" doc:"the events of the first three orders"`
 	Months  []Month             `json:"months,omitempty" doc:"Orders and Sales by month; absent for files of events"`
 
@@ -63,8 +65,10 @@ type Understanding struct {
 	groups []crosscheck.OrderGroup
 	match  *crosscheck.Fit // nil unless the shop's figures match
 
-	joined *join.Result // nil if there are no tables to read
-	events *eventLog    // nil if there are no event files
+	joined  *join.Result // nil if there are no tables to read
+	inputs  []join.Input
+	joining join.Options
+	events  *eventLog // nil if there are no event files
 
 	source      *survey
 	checked     *Check // Preview.Check with its groups
@@ -79,6 +83,7 @@ type Understanding struct {
 	covered      *coverage // see cover
 	negative     negativeRows
 	hasMadeUpIDs bool
+	subOrders    map[string]bool // the ids of orders that seem to be
 }
 
 // follow copies a plan's outlook, forecast and question.

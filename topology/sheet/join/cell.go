@@ -184,7 +184,7 @@ func (in *reader) normal(f form, field, cell string) (text, problem string) {
 		return "", tooLong
 	}
 	if strings.Contains(field, ".") && event.Choices(field) != nil {
-		if _, err := event.ParseConstant(field, cell); err != nil {
+		if _, err := event.ParseConstant(field, cell); err != nil && cell != maybeGiftCard {
 			return "", notChoice
 		}
 	}

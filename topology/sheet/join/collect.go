@@ -22,6 +22,7 @@ type collector struct {
 	packed   []byte
 
 	subOrders   subOrders
+	giftCards   giftCards
 	saleColumns map[*reader]*saleColumns // nil without Options.SteadyIDs
 
 	index       index // products, customers, and the orders that other ids lead to
@@ -172,6 +173,7 @@ func (c *collector) take(r *row, cells []string) {
 	default:
 		c.addProduct(r)
 		completeLine(r)
+		c.giftCards.see(r)
 		if key := c.keyOf(r, cells); key == "" {
 			r.drop(noOrderID)
 		} else if in.kind == Orders && strings.HasPrefix(key, unnamed) && in.continuesSale(r) {

@@ -8,6 +8,7 @@
 //	source.go     finds columns, fills templates and matches values
 //	reader.go     applies a mapping to a row
 //	cell.go       reads a cell as its field's value
+//	giftcards.go  finds the products and payment methods that are named like gift cards
 //	cards.go      reads and masks card numbers
 //	row.go        a row's values, and how they are packed for sorting
 //	money.go      exact arithmetic and rounding
@@ -25,6 +26,7 @@
 //	run.go        Run and its result
 //	collect.go    reads the tables, and finds the order of each row
 //	unnamed.go    makes up the ids of rows that have none
+//	known.go      sends an order's events to the order that weir has for the same sale
 //	erased.go     the id that an erasure gives an order whose id names its buyer
 //	suborders.go  leaves out a marketplace's sub-orders
 //	tally.go      what a run reports

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"weir/topology/event"
+	"weir/topology/event/provider"
 )
 
 // onlyOn lists the fields that belong to one type of event, although its whole stream may have them.
@@ -45,6 +46,9 @@ func (f *fact) takes(field string) bool {
 // id returns the event's id, and whether it is that of the provider's webhook. A summary's id has its amount, because a
 // later export may report more.
 func (f *fact) id(order string) (id string, isProviders bool) {
+	if f.series != "" {
+		return provider.Installment{Series: f.series, Name: f.name, Minor: f.installment}.ID("import:" + order), false
+	}
 	id = f.from.text(idField(f.event.String()))
 	if isProviders = id != "" && !f.isRepeat; !isProviders {
 		id = "import:" + order + ":" + strings.TrimSuffix(f.name, ":")
@@ -66,9 +70,13 @@ func (f *fact) appendJSON(dst []byte, number string, options *Options) []byte {
 	w.text("id", id)
 	w.text("type", f.event.String())
 	w.text("time", formatTime(f.at))
-	w.text("order_id", order)
+	known := options.Known[order]
+	w.text("order_id", cmp.Or(known.ID, order))
 	w.text("store", options.Store)
-	if w.text("snapshot.imported_at", options.importedAt); isProviders {
+	w.text("snapshot.imported_at", options.importedAt)
+	if known.ExportedAt != 0 && f.isRefundedSoFar() {
+		w.text("snapshot.taken_at", formatTime(known.ExportedAt))
+	} else if isProviders {
 		w.text("snapshot.taken_at", options.importedAt) // the webhook's copy is earlier, so it wins
 	}
 	w.flag("snapshot.time_assumed", f.isAssumed)

@@ -47,8 +47,7 @@ func completeLine(r *row) {
 	if quantity.IsNeg() {
 		amount = amount.Abs().Neg()
 	}
-	r.values = slices.DeleteFunc(slices.Clone(r.values), func(v value) bool { return v.field == "items.total" })
-	r.add("items.total", amount.Round(cellDecimals).Trim(0).String())
+	r.set("items.total", amount.Round(cellDecimals).Trim(0).String())
 	if r.has("items.tax_percent") {
 		rate, _ := r.decimal("items.tax_percent").Abs().Min(decimal.Thousand).Quo(decimal.Hundred)
 		tax, _ := amount.Mul(rate) // both are bounded

@@ -45,6 +45,9 @@ type Mapping struct {
 	Reason string `yaml:"reason,omitempty" json:"reason,omitempty"`
 	// Computed are a preset's extra columns. The function cell returns "" for a column that the table lacks.
 	Computed map[string]func(cell func(column string) string) string `yaml:"-" json:"-"`
+	// Series names the system in which a preset's rows are single transactions. With Summaries, those of several files
+	// then add up. See provider.Installment.
+	Series string `yaml:"-" json:"-"`
 	// FromAbove lists a preset's fields that a row without a value takes from the row above it.
 	FromAbove []string `yaml:"-" json:"-"`
 	// Items returns the lines of a row that holds several, each with fields such as items.quantity.

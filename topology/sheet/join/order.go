@@ -48,6 +48,9 @@ type fact struct {
 	items     []item
 	breakdown []value
 
+	series      string // of a summary that is an installment; see Mapping.Series
+	installment int64  // its own amount
+
 	isStandalone bool // a refund that counts in Sales without an order; its items are the money that was only held
 }
 

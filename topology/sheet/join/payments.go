@@ -15,6 +15,9 @@ func (o *order) addPayments(payments, refunds, disputes []*row) {
 	for _, r := range refunds {
 		o.settleRefund(r)
 	}
+	for _, rows := range [][]*row{payments, refunds, disputes} {
+		dropRedelivered(rows)
+	}
 	payments, refunds, disputes = o.payable(payments), o.payable(refunds), o.payable(disputes)
 	var soFar []fact
 	for _, s := range stepSpecs {
@@ -45,6 +48,14 @@ func (o *order) addPayments(payments, refunds, disputes []*row) {
 	}
 	for _, b := range o.money {
 		b.captured, b.refunded = o.sumOf(event.PaymentCaptured, b.currency), o.sumOf(event.PaymentRefunded, b.currency)
+	}
+}
+
+// dropRedelivered skips the rows of a log that repeat an earlier one in every cell, including the id of its event.
+func dropRedelivered(rows []*row) {
+	logged := filter(rows, func(r *row) bool { return r.digest != 0 && r.in.eventID >= 0 })
+	for _, copies := range groupBy(logged, func(r *row) [2]any { return [2]any{r.in, r.digest} }) {
+		dropAll(copies[1:], repeated)
 	}
 }
 
@@ -120,6 +131,9 @@ func (o *order) addEach(rows []*row, s stepSpec, idFields ...string) {
 	inTable, atTime, known := counter{}, counter{}, map[occurrence]bool{}
 	for _, r := range withStep(rows, s) {
 		f := fact{event: s.event, currency: o.currencyOf(r), from: r, isSummary: r.in.Summaries && s.amount != ""}
+		if f.isSummary {
+			f.series = r.in.Series
+		}
 		if f.amount, f.hasAmount = o.amountOf(r, s); !f.hasAmount && s.amount != "" {
 			r.drop(noAmount)
 			continue
@@ -222,7 +236,7 @@ func (o *order) addRefunds(rows []*row) {
 		return r
 	}) {
 		r := parts[0]
-		f := fact{event: s.event, currency: o.currencyOf(r), from: r, isSummary: r.in.Summaries}
+		f := fact{event: s.event, currency: o.currencyOf(r), from: r, isSummary: r.in.Summaries, series: r.in.Series}
 		amount, extras, hasAmount := o.refundOf(parts)
 		f.amount, f.hasAmount = max(0, amount+extras), hasAmount
 		if !hasAmount {
@@ -309,11 +323,12 @@ func (o *order) addSoFar(soFar []fact) {
 func runningSums(facts []fact) []fact {
 	facts = slices.DeleteFunc(facts, func(f fact) bool { return f.isSummary && f.amount == 0 })
 	slices.SortStableFunc(facts, func(a, b fact) int { return cmp.Compare(a.at, b.at) })
-	sums := map[[2]any]int64{}
+	sums := map[[3]any]int64{}
 	for i := range facts {
 		if f := &facts[i]; f.isSummary {
-			sums[[2]any{f.event, f.currency}] += f.amount
-			f.amount = sums[[2]any{f.event, f.currency}]
+			key := [3]any{f.event, f.currency, f.series} // two systems list the same money
+			sums[key] += f.amount
+			f.installment, f.amount = f.amount, sums[key]
 		}
 	}
 	return facts

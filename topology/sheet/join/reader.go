@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -46,6 +47,7 @@ type reader struct {
 	latest         event.UnixMilli // later times are in the future; 0 if there is no limit
 
 	isGroupedByCells bool // see groupsByCells
+	eventID          int  // the column with the ids of a log's events, or -1
 }
 
 type condition struct {
@@ -73,6 +75,8 @@ type idTemplate struct {
 	template
 }
 
+var eventIDName = regexp.MustCompile(`(?i)(^|\.)(event|message)[ _]?(uu)?id$`)
+
 // idField returns where a row keeps the id that Mapping.IDs gives its events of a type.
 func idField(eventType string) string { return "id " + eventType }
 
@@ -93,7 +97,7 @@ func newReader(m *Mapping, h *header) (*reader, error) {
 		in.zone.Order = event.YearFirst
 	}
 	errs := []error{err, in.findColumns()}
-	in.isGroupedByCells = in.groupsByCells()
+	in.isGroupedByCells, in.eventID = in.groupsByCells(), slices.IndexFunc(h.names, eventIDName.MatchString)
 	find := func(key, name string) int {
 		at := h.find(name)
 		if at < 0 {
@@ -248,6 +252,8 @@ func (in *reader) read(number int, cells, own []string) *row {
 	}
 	if in.kind == Orders || in.kind == Lines {
 		r.digest, r.asides = digestOf(cells), in.readAsides(cells, own)
+	} else if in.eventID >= 0 && in.eventID < len(cells) && cells[in.eventID] != "" && r.has("time", "created_at") {
+		r.digest = digestOf(cells)
 	}
 	in.convertMinorUnits(r)
 	for _, v := range in.constants {

@@ -20,7 +20,7 @@ type row struct {
 	denied step    // that its status could name, but doesn't
 	values []value // only the fields that are set
 	asides []value // see aside.go
-	digest uint32  // of all cells of an order's row, read or not
+	digest uint32  // of all cells of an order's row or of a logged event, read or not
 
 	unreadable []form // of its cells that aren't the time, number or currency that they should be
 

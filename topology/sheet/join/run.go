@@ -41,6 +41,12 @@ type Options struct {
 	// Parts has the sources of Order.Parts, by table and then by PartNames. With the prefix "items.", a part is added up
 	// over an order's rows.
 	Parts map[string]map[string]string
+	// Known has what weir knows about some orders, by Order.OwnID.
+	Known map[string]Known
+	// SubOrders holds the ids of orders that are skipped, because their parent has their money.
+	SubOrders map[string]bool
+	// GiftCards says that the products in Result.GiftCards are gift cards.
+	GiftCards bool
 
 	sortBytes  int    // for tests
 	importedAt string // ImportedAt as the events have it; empty if that is zero
@@ -51,6 +57,8 @@ type Result struct {
 	Tally Tally
 	// Statuses has the number of rows with each status, by column and then by value. Skipped rows count too.
 	Statuses map[string]map[string]int64
+	// GiftCards has the first names of products that count as goods, but seem to be gift cards.
+	GiftCards []string
 
 	events, orders *sorter
 	byOrder        *sorter // the events again; empty until they are needed
@@ -66,6 +74,7 @@ func Run(ctx context.Context, inputs []Input, options Options) (*Result, error) 
 	newSorter := func() *sorter { return &sorter{dir: options.TempDir, limit: cmp.Or(options.sortBytes, sortBytes)} }
 	c := &collector{codec: codec{numbers: map[string]int{}}, sorted: newSorter(), progress: func(int64) {}}
 	defer c.sorted.close()
+	c.giftCards.marks = options.GiftCards
 	for turn := range c.waiting {
 		c.waiting[turn] = newSorter()
 		c.waiting[turn].limit /= 2
@@ -93,7 +102,7 @@ func Run(ctx context.Context, inputs []Input, options Options) (*Result, error) 
 		options.importedAt = formatTime(event.UnixMilli(options.ImportedAt.UnixMilli()))
 	}
 	r := &Result{events: newSorter(), orders: newSorter(), byOrder: newSorter(), formerIDs: newSorter(),
-		options: options, rounding: map[string]decimal.Decimal{}, Statuses: c.statusRows()}
+		options: options, rounding: map[string]decimal.Decimal{}, Statuses: c.statusRows(), GiftCards: c.giftCards.names()}
 	r.orders.limit /= 8
 	r.formerIDs.limit /= 8
 	if err := r.joinAll(ctx, c); err != nil {
@@ -123,7 +132,11 @@ func (r *Result) joinAll(ctx context.Context, c *collector) error {
 			dropAll(rows, tooManyRows.about(strings.TrimPrefix(key, unnamed)))
 		} else {
 			for id, rows := range r.ordersIn(key, withoutIgnored(rows)) {
-				r.add(joinOrder(r.steadyID(id, rows), rows, customer), tablesOf(rows))
+				if r.options.SubOrders[InStore(r.options.Store, id)] {
+					dropAll(rows, inParent)
+				} else {
+					r.add(joinOrder(r.steadyID(id, rows), rows, customer), tablesOf(rows))
+				}
 			}
 		}
 		for _, row := range rows {
@@ -229,7 +242,13 @@ func (r *Result) add(o *order, tables uint64) {
 		return
 	}
 	t := &r.Tally
-	shared := Order{ID: InStore(r.options.Store, o.id), Placed: o.head != nil, At: o.facts[0].at, Tables: tables}
+	ownID := InStore(r.options.Store, o.id)
+	known := r.options.Known[ownID]
+	if known.HasOtherPayments {
+		o.sendAsSums()
+	}
+	shared := Order{ID: cmp.Or(known.ID, ownID), OwnID: ownID, Placed: o.head != nil, At: o.facts[0].at, Tables: tables,
+		Keys: o.keys()}
 	for i := range o.facts {
 		f := &o.facts[i]
 		r.key = binary.BigEndian.AppendUint64(r.key[:0], uint64(f.at))
@@ -262,14 +281,17 @@ func (r *Result) add(o *order, tables uint64) {
 // include notes what a fact says about its order, apart from the sums.
 func (o *Order) include(f *fact) {
 	o.At, o.Types = min(o.At, f.at), o.Types|1<<f.event
-	switch isMoney := f.event == event.PaymentCaptured || f.event == event.PaymentRefunded; {
+	o.HasInstallments = o.HasInstallments || f.series != ""
+	o.HasRefundedSoFar = o.HasRefundedSoFar || f.isRefundedSoFar()
+	switch {
 	case f.event == event.OrderCreated:
 		if o.Customer = f.from.text("customer_id"); !f.isAssumed {
 			o.PlacedAt = f.at
 		}
-	case isMoney && !f.isSummary && o.Payment.EventID == "" && !f.from.has("capture.id", "refund_id"):
-		id, _ := f.id(o.ID)
-		o.Payment = Payment{EventID: id, At: f.at, Amount: f.amount}
+	case f.isMoney() && (!f.isSummary || f.series != "") && o.Payment.EventID == "" &&
+		!f.from.has("capture.id", "refund_id"):
+		id, _ := f.id(o.OwnID)
+		o.Payment = Payment{EventID: id, At: f.at, Amount: cmp.Or(f.installment, f.amount)}
 	}
 }
 
@@ -297,14 +319,18 @@ func (t *Tally) addMoney(o Order) {
 }
 
 func (o *Order) pack(dst []byte) []byte {
-	for _, text := range [...]string{o.ID, o.Currency, o.Customer, o.Payment.EventID, o.Statuses} {
+	for _, text := range [...]string{o.ID, o.OwnID, o.Currency, o.Customer, o.Payment.EventID, o.Statuses} {
 		dst = appendText(dst, text)
 	}
 	for _, n := range [...]int64{int64(compareFlags(o.Placed, false)), int64(compareFlags(o.HasTotal, false)),
 		int64(o.At), o.Total, o.Captured, o.Refunded, int64(o.PlacedAt), int64(o.Types), int64(o.Payment.At),
 		o.Payment.Amount, o.Parts[0], o.Parts[1], o.Parts[2], o.Parts[3], o.Held, int64(o.Tables),
-		int64(compareFlags(o.IsStandalone, false)), int64(compareFlags(o.IsUnlabeled, false))} {
+		int64(compareFlags(o.IsStandalone, false)), int64(compareFlags(o.IsUnlabeled, false)),
+		int64(compareFlags(o.HasInstallments, false)), int64(compareFlags(o.HasRefundedSoFar, false))} {
 		dst = binary.AppendUvarint(dst, uint64(n))
+	}
+	for _, key := range o.Keys {
+		dst = binary.AppendUvarint(dst, key)
 	}
 	return dst
 }
@@ -354,14 +380,19 @@ func (r *Result) sortByOrder(ctx context.Context) error {
 func (r *Result) Orders(ctx context.Context) iter.Seq2[Order, error] {
 	return decoded(r.orders.sorted(ctx), func(rec record) Order {
 		u := unpacker(rec.value)
-		id, currency, customer, payment, statuses := u.text(), u.text(), u.text(), u.text(), u.text()
-		return Order{ID: id, Currency: currency, Customer: customer, Placed: u.number() > 0, HasTotal: u.number() > 0,
+		id, ownID, currency, customer, payment, statuses := u.text(), u.text(), u.text(), u.text(), u.text(), u.text()
+		o := Order{ID: id, OwnID: ownID, Currency: currency, Customer: customer,
+			Placed: u.number() > 0, HasTotal: u.number() > 0,
 			At: event.UnixMilli(u.number()), Total: int64(u.number()), Captured: int64(u.number()),
 			Refunded: int64(u.number()), PlacedAt: event.UnixMilli(u.number()), Types: uint64(u.number()),
 			Payment:  Payment{EventID: payment, At: event.UnixMilli(u.number()), Amount: int64(u.number())},
 			Statuses: statuses, Parts: [...]int64{int64(u.number()), int64(u.number()), int64(u.number()), int64(u.number())},
 			Held: int64(u.number()), Tables: uint64(u.number()), IsStandalone: u.number() > 0,
-			IsUnlabeled: u.number() > 0}
+			IsUnlabeled: u.number() > 0, HasInstallments: u.number() > 0, HasRefundedSoFar: u.number() > 0}
+		for len(u) > 0 {
+			o.Keys = append(o.Keys, uint64(u.number()))
+		}
+		return o
 	})
 }
 

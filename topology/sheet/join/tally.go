@@ -66,7 +66,8 @@ type Money struct {
 // Order is what weir should count for one order id. An id whose payments are in several currencies has one Order for
 // each.
 type Order struct {
-	ID       string
+	ID       string          // in weir
+	OwnID    string          // in the tables; it only differs because of Options.Known
 	Placed   bool            // false if the tables have only its payments or refunds
 	At       event.UnixMilli // of its first event
 	Currency string
@@ -79,6 +80,11 @@ type Order struct {
 	PlacedAt event.UnixMilli // 0 if it is unknown or assumed
 	Types    uint64          // of its events, one bit each
 	Payment  Payment         // its first capture or refund that has no id of its own, if there is one
+
+	// These tell whether weir has the same sale under another id, and what else it may have for it.
+	Keys             []uint64 // its numbers and the ids of its payments; see NumberKey and PaymentKey
+	HasInstallments  bool     // other files may have further captures or refunds
+	HasRefundedSoFar bool     // the tables say how much was refunded until they were exported
 
 	// These let a caller add up orders as a shop's own report does.
 	Statuses string                // each column of statuses and its cell, each followed by a zero byte

@@ -77,6 +77,7 @@ type mapping struct {
 	Has          string   `yaml:"has"`
 	Lacks        string   `yaml:"lacks"`
 	FromAbove    []string `yaml:"from_above"`
+	Series       string   `yaml:"series"` // see join.Mapping
 }
 
 // condition selects rows. Where and Except work as in a mapping. Has names a column that the file must have, and Lacks

@@ -32,8 +32,18 @@ func ofAddress(hash func(line1, line2, city, postalCode, country string) string)
 
 // functions are what a derived column can call, for the values that no list of cases or pattern can give.
 var functions = map[string]function{
-	"address_hash":   ofAddress(provider.AddressHash),
-	"door_hash":      ofAddress(event.HashDoor),
+	"address_hash": ofAddress(provider.AddressHash),
+	"door_hash":    ofAddress(event.HashDoor),
+	"covers_line": {3, func(v []string) string { // a total, and a line's price and quantity
+		var n [3]float64
+		for i := range n {
+			n[i], _ = strconv.ParseFloat(plainNumber(v[i]), 64) // 0 if it isn't a number
+		}
+		if n[0] > 0 && n[0]+0.005 >= n[1]*n[2] {
+			return "yes"
+		}
+		return ""
+	}},
 	"dispute_reason": {1, func(v []string) string { return provider.StripeDisputeReason(v[0]) }},
 	"fingerprint": {1, func(v []string) string {
 		sum := sha256.Sum256([]byte(strings.Join(v, "\n")))

@@ -166,6 +166,7 @@ func (f *fitted) mappings() (all []join.Mapping) {
 			continue
 		}
 		m := written.Mapping
+		m.Series = written.Series
 		f.computed = map[string]func(cells) string{}
 		m.Where, m.Except, m.Statuses = renamed(f, m.Where), renamed(f, m.Except), renamed(f, m.Statuses)
 		columns := map[string]string{}

@@ -96,8 +96,8 @@ mappings:
   - {rows: ignored, where: {entry: [check]}, reason: checks of a card without an amount}
   - {rows: ignored, where: {entry: [payout]}, reason: payouts}
 notes:
-  - text: Each merchant reference counts as an order. If weir also gets these sales from a shop system under other ids,
-      they count twice.
+  - text: Each merchant reference counts as an order. weir compares them with the orders that it has, but a
+      shop that you connect later would count these sales again, unless it has the same ids.
   - where: {entry: [dispute]}
     text: A chargeback counts with the amount of its whole payment (Original Amount), or else with what Adyen debited,
       including fees. The settlement details report has the exact amounts.

@@ -78,8 +78,8 @@ mappings:
     where: {entry: [other]}
     reason: payouts, fees, deposits and corrections
 notes:
-  - text: Each merchant reference counts as an order. If weir also gets these sales from a shop system under other ids,
-      they count twice.
+  - text: Each merchant reference counts as an order. weir compares them with the orders that it has, but a
+      shop that you connect later would count these sales again, unless it has the same ids.
   - text: The report has no declines. The payment accounting report has them.
 samples:
   - files: [adyen.csv]

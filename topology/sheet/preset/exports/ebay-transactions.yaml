@@ -45,6 +45,7 @@ mappings:
   - rows: refunds
     where: {entry: [refund]}
     summaries: true
+    series: ebay
     columns: &back
       order_id: Order number
       time: Transaction creation date

@@ -142,8 +142,8 @@ mappings:
   - {rows: ignored, where: {activity: [incomplete]}, reason: pending and denied payments}
   - {rows: ignored, where: {activity: [purchase]}, reason: the account's own purchases and their refunds}
 notes:
-  - text: Each payment received counts as an order. If weir also gets these sales from a shop system, they count
-      twice; import the shop's orders export instead.
+  - text: Each payment received counts as an order. weir compares them with the orders that it has, but a shop that
+      you connect later would count these sales again.
   - lacks: Reference Txn ID
     where: *cleared
     text: An eCheque counts on the day on which it cleared. If its first row has the status Completed, it counts

@@ -72,9 +72,16 @@ derived:
     - {has: No. Pesanan, call: plain_number, of: [Buyer Paid Shipping Fee]}
     - {of: [Buyer Paid Shipping Fee]}
   item's price: [{has: No. Pesanan, call: plain_number, of: [Deal Price]}, {of: [Deal Price]}]
+  open return:
+    - where: {Return / Refund Status: ["*Approved*", "*Completed*", "*Refunded*", "*aprovad*", "*Disetujui*",
+        "*chấp thuận*"]}
+      except: {order state: [unpaid, cancelled]}
+      call: covers_line
+      of: [Grand Total, Deal Price, Quantity]
 mappings:
   - rows: orders
-    columns:
+    except: {open return: ["yes"]}
+    columns: &order
       order_id: Order ID
       created_at: Order Creation Date
       paid_at: payment time
@@ -91,14 +98,25 @@ mappings:
       items.name: Product Name
       items.quantity: Quantity
       items.price: item's price
-    constants: {channel: shopee, terms.origin: marketplace}
+    constants: &constants {channel: shopee, terms.origin: marketplace}
     statuses:
-      order state: {unpaid: [], to ship: [], shipped: [dispatched], delivered: [delivered], cancelled: [cancelled]}
-      payment state: {paid: [paid], "": []}
+      order state: &parcel {unpaid: [], to ship: [], shipped: [dispatched], delivered: [delivered],
+        cancelled: [cancelled]}
+      payment state: &payment {paid: [paid], "": []}
+  # Shopee doesn't always lower the total after a return, so the user must say what such a status means.
+  - rows: orders
+    has: Return / Refund Status
+    where: {open return: ["yes"]}
+    columns: *order
+    constants: *constants
+    statuses:
+      order state: *parcel
+      payment state: *payment
+      Return / Refund Status: {"": []}
 notes:
   - text: An order's total is what the buyer pays, before Shopee's fees. Shopee writes 0 for a cancelled order.
   - except: {Return / Refund Status: [""]}
-    text: The export has no amounts for refunds. Shopee lowers an order's total once it has approved a return.
+    text: The export has no amounts for refunds. Shopee usually lowers an order's total once it has approved a return.
   - where: {site's currency: [IDR], order's total: ["*.*"]}
     text: Some totals have decimals, so a spreadsheet has probably read amounts such as 103.100 as 103.1. Export the
       file again, and import it as Shopee wrote it.

@@ -15,6 +15,7 @@ mappings:
   - rows: payments
     where: {transaction: [payment, decline]}
     summaries: true
+    series: shopify
     columns: &transaction
       order_id: Shopify's id
       order_key: Name
@@ -28,6 +29,7 @@ mappings:
   - rows: refunds
     where: {transaction: [refund]}
     summaries: true
+    series: shopify
     columns: *transaction
     values: *methods
   - rows: ignored
@@ -38,8 +40,6 @@ notes:
   - where: {Order: *rounded}
     text: A spreadsheet program has rounded the orders' ids, so orders are known by their names. Shopify's
       webhooks for the same orders would count again. To avoid that, import the file as Shopify wrote it.
-  - where: {transaction: [decline]}
-    text: The export has no ids for declines. Shopify's webhooks for the same declines would count again.
 samples:
   - files: [shopify.csv, shopify-transactions.csv]
     figures: 5 orders; CAD 279.00 ordered, 235.00 captured, 7.00 refunded

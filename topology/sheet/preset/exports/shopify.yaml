@@ -40,11 +40,16 @@ derived:
     - {of: [without credit], pattern: '(?:.* \+ )?(.*)'} # the last gateway
   # The export doesn't say how much each gateway paid. As a gift card's, none of the payment would be money received.
   without credit: [{of: [Payment Method], pattern: '(?i)^(.*?)(?: \+ (?:gift.card|(?:shopify.)?store.credit))*$'}]
-  # A tip is a line without a product. Nothing marks a gift card, whose name the shop chooses.
+  # A tip is a line without a product. A gift card is neither taxed nor shipped, but the shop chooses its name.
   line kind:
     - where: {Lineitem name: [Tip], Lineitem sku: [""], Vendor: [""], Lineitem requires shipping: ["false"],
         Lineitem taxable: ["false"]}
       value: tip
+    - where: {Lineitem name: ["*gift card*", "*giftcard*", "*gift certificate*"], Lineitem requires shipping: ["false"],
+        Lineitem taxable: ["false"]}
+      value: gift_card
+    - where: {Lineitem sku: [""], Lineitem requires shipping: ["false"], Lineitem taxable: ["false"]}
+      value: maybe_gift_card
   duties charged: [{except: {Total: [""], Duties: *zero}, of: [Duties]}]
   payment terms:
     - {where: {method's terms: [on_delivery]}, value: on_delivery}
@@ -148,9 +153,6 @@ notes:
     except: {Outstanding Balance: ["", "0", "0.0", "0.00", "0,00", "-*"]}
     text: Some orders are marked as paid, but their whole total is outstanding, as when an app creates them. They
       count as captured.
-  - where: {Lineitem name: ["*gift card*", "*giftcard*", "*gift certificate*", "*voucher*"]}
-    text: The export doesn't mark gift cards, so those that you sold count in Sales, unlike in Shopify's reports. A
-      connection to Shopify knows them, or you can name them in the setting stored_value.
   - where: {Payment Method: ["*gift*card + *", "* + gift*card", "*store*credit + *", "* + *store*credit"]}
     text: Some orders were partly paid with a gift card or store credit. Only the transaction history says how much.
       Without it, the whole payment counts for the other method.
@@ -158,8 +160,9 @@ samples:
   - files: [shopify.held.csv]
     figures: 3 orders; USD 182.00 ordered, 182.00 captured, 0.00 refunded
     events: ['"kind":"tip","quantity":1,"price":"15.00"', '"kind":"duty","quantity":1,"price":"7.00"',
-      '"product_id":"Tip","quantity":1,"price":"10.00"', '"store_credit"', '"shopify_payments"', '!"gift_card"']
-    notes: ["doesn't mark gift cards", "partly paid with a gift card"]
+      '"product_id":"Tip","quantity":1,"price":"10.00"', '"store_credit"', '"shopify_payments"', '!"method":"gift_card"',
+      '"kind":"gift_card","quantity":1,"price":"50.00"']
+    notes: ["partly paid with a gift card"]
   - files: [shopify.csv]
     figures: 5 orders; CAD 279.00 ordered, 235.00 captured, 7.00 refunded
     events: ['"shopify:5000000001001:created"', '"shopify_payments"', '"on_delivery"', '"quantity":4']

@@ -33,6 +33,7 @@ mappings:
   - rows: refunds
     where: {entry: [refund]}
     summaries: true
+    series: square
     columns:
       order_id: Transaction ID
       refund_id: refund

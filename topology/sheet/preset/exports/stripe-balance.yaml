@@ -67,6 +67,7 @@ mappings:
   - rows: refunds
     where: {movement: [refund]}
     summaries: true
+    series: stripe
     columns:
       order_id: order (metadata) | payment_intent_id
       payment_id: payment_intent_id | charge | Source | id
@@ -103,7 +104,7 @@ notes:
       with Stripe's payments export.
   - where: {order (metadata): [""]}
     text: A payment without an order number in its metadata counts as an order of its own, unless an order in the
-      same import names it. If weir also gets such a sale from a shop system, it counts twice.
+      same import names it, or weir has its sale already.
   - except: {order (metadata): [""]}
     text: Some payments belong to a shop's orders, and make no orders of their own. Import the shop's orders
       export too.

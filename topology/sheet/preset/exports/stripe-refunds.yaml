@@ -16,6 +16,7 @@ mappings:
   - rows: refunds
     where: {refund state: [refunded]}
     summaries: true
+    series: stripe
     columns:
       payment_id: Payment Intent | Charge ID
       charge_id: charge

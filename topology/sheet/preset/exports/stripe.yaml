@@ -132,13 +132,13 @@ notes:
       again. To avoid that, export with all columns.
   - where: {order (metadata): [""]}
     text: A payment without an order number in its metadata counts as an order of its own, unless an order in the
-      same import names it. If weir also gets such a sale from a shop system, it counts twice.
+      same import names it, or weir has its sale already.
   - except: {order (metadata): [""]}
     text: Some payments belong to a shop's orders, and make no orders of their own. Import the shop's orders
       export too.
   - except: {Shopify's payment: [""]}
-    text: Some payments belong to Shopify's orders. They find these only if Shopify's orders export is in
-      the same import and has their Payment References; otherwise they count beside them.
+    text: Some payments belong to Shopify's orders. They find these by their Payment References if Shopify's orders
+      export is in the same import, and otherwise by their amounts and times.
 samples:
   - files: [shopify.csv, stripe.shopify.csv]
     figures: 5 orders; CAD 279.00 ordered, 235.00 captured, 7.00 refunded

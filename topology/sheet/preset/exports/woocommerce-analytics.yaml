@@ -92,6 +92,7 @@ mappings:
     lacks: Displayed total
     where: {entry: [refund]}
     summaries: true
+    series: woocommerce
     columns: {order_id: "Order #", time: Date, amount: Net Sales}
   - rows: orders
     has: Displayed total
@@ -127,8 +128,6 @@ notes:
     text: All refunds of an order count on the day of one of them.
   - text: The export doesn't say whether an order was paid. Completed and refunded orders count as paid, and
       so do processing ones, unless the export shows that they are cash on delivery.
-  - where: {payment state: [failed]}
-    text: The export has no ids for declines. Webhooks for the same declines would count again.
 samples:
   - files: [woocommerce-analytics.csv]
     answers: {currency: GBP}

@@ -150,8 +150,6 @@ notes:
   - lacks: paid_date
     text: The export doesn't say whether an order was paid. Completed and refunded orders count as paid, and
       so do processing ones, unless the export shows that they are cash on delivery.
-  - where: {payment state: [failed]}
-    text: The export has no ids for declines. Webhooks for the same declines would count again.
 samples:
   - files: [woocommerce.few.csv]
     answers: {currency: GBP}
