@@ -105,15 +105,23 @@ export const describe = (option: api.ImportOption) =>
     .map(words)
     .join(' · ')
 
+const ACCEPTED: Record<string, string> = {
+  figures: 'Import it unchecked',
+  replace: 'Replace them',
+  add: 'Add them up',
+  'same-sales': 'They are the same sales',
+  refunds: 'Count them as refunds',
+  'not-refunds': 'Leave them out',
+  'later-refunds': 'The files are older',
+  'included-refunds': 'The files are newer',
+  'gift-cards': 'They are gift cards',
+  goods: 'They are goods',
+  repeats: 'Each row is an order',
+}
+
 function words({ flag, answer }: api.ImportFlag) {
-  if (flag === '--accept' && answer === 'figures') return 'Import it unchecked'
   if (flag === '--shop-orders') return `Keep the ${answer} orders`
-  if (flag === '--accept' && answer === 'replace') return 'Replace them'
-  if (flag === '--accept' && answer === 'add') return 'Add them up'
-  if (flag === '--accept' && answer === 'refunds') return 'Count them as refunds'
-  if (flag === '--accept' && answer === 'not-refunds') return 'Leave them out'
-  if (flag === '--accept' && answer === 'repeats') return 'Each row is an order'
-  if (flag === '--accept') return 'It’s right as it is'
+  if (flag === '--accept') return ACCEPTED[answer] ?? 'It’s right as it is'
   if (flag === '--status') {
     const { status, steps } = meaning(answer)
     if (steps === 'ignored') return `Leave out “${status}”`

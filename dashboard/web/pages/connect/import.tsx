@@ -287,7 +287,7 @@ function Result({ report, names, onLeave }: { report: api.ImportReport; names: s
   if (record?.undo && !isUndoing)
     return (
       <Headline icon="undo" title="This import has been undone" about={names}>
-        {record.state === 'undone' && <p>{resultOf(record.undo)}</p>}
+        {record.state === 'undone' && <p>{resultOf(record.undo, record.orders_replaced)}</p>}
         <div class="row">{more}</div>
       </Headline>
     )

@@ -82,7 +82,7 @@ function stateOf(record: api.ImportRecord): [pill: string[], text: string] {
     return [['info', 'Undoing', 'refresh'], `The undo began ${byWhom(undo!)}. ${sentenceFor(undo!.problem ?? '')}`]
   if (undo?.replaced_by)
     return [['', 'Replaced', 'undo'], `Import ${undo.replaced_by} read the same files in another way, ${byWhom(undo)}.`]
-  if (undo) return [['', 'Undone', 'undo'], `Undone ${byWhom(undo)}. ${resultOf(undo)}`]
+  if (undo) return [['', 'Undone', 'undo'], `Undone ${byWhom(undo)}. ${resultOf(undo, record.orders_replaced)}`]
   if (state === 'imported' && record.check?.state === 'unchecked')
     return [['warn', 'Unchecked', 'warn'], `weir guessed its columns, so reports that include it say so. ${expired}`]
   if (state === 'imported') return [['good', record.check ? 'Checked' : 'Imported', 'check'], expired]

@@ -10,6 +10,13 @@ import { TextSetting, submitTo } from './questions.js'
 import { Count, Reasons } from './report.js'
 import { Limits } from './undo.js'
 
+/** What each answer about weir's other orders means. */
+const CHOSEN: Record<string, string> = {
+  replace: 'The files replace the orders that earlier imports have in their time.',
+  add: 'The files are added to the orders that weir has in their time.',
+  'same-sales': 'Sales that are known under two ids count once.',
+}
+
 type Changing = Answering & { of: api.ImportOutlook; months?: api.ImportMonth[] | null }
 
 export function Outlook({ of: outlook, months, ...answering }: Changing) {
@@ -17,7 +24,7 @@ export function Outlook({ of: outlook, months, ...answering }: Changing) {
   const conflicts = outlook.conflicts ?? []
   const fixes = conflicts.map(c => c.fix).join('\n')
   const { answers, onAnswer } = answering
-  const choice = answers.accept?.find(kind => kind === 'replace' || kind === 'add')
+  const choice = answers.accept?.find(kind => kind in CHOSEN)
   const chooseAgain = () => onAnswer({ ...answers, accept: answers.accept!.filter(kind => kind !== choice) })
   return (
     <>
@@ -28,13 +35,12 @@ export function Outlook({ of: outlook, months, ...answering }: Changing) {
           <Count name="Changed" n={outlook.changed} />
           <Count name="Conflicting" n={outlook.conflicting} />
           {!!outlook.replaced && <Count name="Replaced" n={outlook.replaced} />}
+          {!!outlook.attached && <Count name="Known under another id" n={outlook.attached} />}
         </dl>
         {conflicts.length === 0 && <Months of={months} />}
         {choice && (
           <p class="connect-reasons">
-            {choice === 'replace'
-              ? 'The files replace the orders that earlier imports have in their time.'
-              : 'The files are added to the orders that earlier imports have in their time.'}{' '}
+            {CHOSEN[choice]}{' '}
             <button class="btn s" disabled={answering.busy} onClick={chooseAgain}>
               Change this
             </button>

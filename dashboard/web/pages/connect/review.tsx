@@ -32,7 +32,7 @@ export function Review({ found, ...answering }: Answering & { found: api.ImportU
           <Statuses found={found} {...answering} />
         </div>
       </div>
-      <Samples of={found.samples} />
+      <Samples of={found.samples} zone={found.time_zone} />
       <Notation {...answering} />
       {found.mapping && (
         <details class="panel pad">

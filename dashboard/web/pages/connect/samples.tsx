@@ -1,4 +1,5 @@
 // Shows a few orders as weir reads them, so that the user can compare them with the shop's.
+import { zoneWord } from '../../format.js'
 import { h } from '../../html.js'
 import { Panel } from '../../parts.js'
 import { plural, sentence } from '../../say.js'
@@ -18,7 +19,11 @@ const moneyOf = (e: SampleEvent) => [e.total ?? e.amount, e.currency].filter(Boo
 
 const stepOf = (e: SampleEvent) => [e.type.replace(/[._]/g, ' '), e.amount && moneyOf(e)].filter(Boolean).join(' ')
 
-export function Samples({ of }: { of?: unknown[] | null }) {
+/** Returns a time as a zone's clocks show it, such as "2026-03-14 09:00". Swedish is written in that way. */
+const timeIn = (time: string, timeZone: string) =>
+  new Date(time).toLocaleString('sv-SE', { timeZone, dateStyle: 'short', timeStyle: 'short' })
+
+export function Samples({ of, zone = 'UTC' }: { of?: unknown[] | null; zone?: string }) {
   const orders = (of ?? []) as SampleEvent[][]
   if (!orders.length) return null
   return (
@@ -28,7 +33,7 @@ export function Samples({ of }: { of?: unknown[] | null }) {
           <thead>
             <tr>
               <th>Order</th>
-              <th>Time (UTC)</th>
+              <th>Time ({zoneWord(zone)})</th>
               <th class="r">Total</th>
               <th>What happened</th>
             </tr>
@@ -42,7 +47,7 @@ export function Samples({ of }: { of?: unknown[] | null }) {
               return (
                 <tr>
                   <td class="mono">{order_id}</td>
-                  <td>{String(time).slice(0, 16).replace('T', ' ')}</td>
+                  <td>{timeIn(time, zone)}</td>
                   <td class="r">{created?.total ? moneyOf(created) : '–'}</td>
                   <td>{sentence([lines, ...steps].filter(Boolean).join(' · ') || 'no payment')}</td>
                 </tr>

@@ -29,9 +29,11 @@ export const contentsOf = ({ orders, events, money }: api.ImportRecord) =>
     ...(money ?? []).map(m => `${KINDS[m.kind]} ${f.exact({ ...m, amount: m.in_files })}`),
   ].join(' · ')
 
-export function resultOf({ orders_removed, orders_remaining, orders_inexact, labels_removed }: api.ImportUndo) {
+export function resultOf(undo: api.ImportUndo, replaced = 0) {
+  const { orders_removed, orders_remaining, orders_inexact, labels_removed } = undo
   return [
     `Removed ${plural(orders_removed, 'order')}.`,
+    replaced && `Restored ${plural(replaced, 'order')} that it had replaced, unless a later import replaced them too.`,
     orders_remaining && `Kept ${plural(orders_remaining, 'order')} that other imports or live events report too.`,
     orders_inexact && `In ${f.number(orders_inexact)} of them, what this import said couldn’t be taken back.`,
     labels_removed && `Removed ${plural(labels_removed, 'outcome')} with the orders.`,
@@ -108,7 +110,7 @@ export function UndoDialog({ of, onClose }: Undoing) {
         </div>
         {isAsking && <Consequences of={record} />}
         <div role="status" hidden={isAsking}>
-          {isDone && record.undo && resultOf(record.undo)}
+          {isDone && record.undo && resultOf(record.undo, record.orders_replaced)}
           {isRunning && !isDone && (
             <label class="col sm muted">
               {checked ? <progress max={record.orders} value={checked} /> : <progress key="unknown" />}
