@@ -76,15 +76,13 @@ func (l *lookout) findDoubles(ctx context.Context, r *rivals, past *past) error 
 	doubles = append(doubles, r.withoutChance(p.byAmounts(), times, r.times)...)
 
 	open := slices.DeleteFunc(slices.Clone(doubles), func(d double) bool { return d.isCertain })
-	switch {
-	case len(open) == 0, slices.Contains(l.answers.Accept, acceptSameSales):
-	case slices.Contains(l.answers.Accept, acceptAdd):
-		doubles = slices.DeleteFunc(doubles, func(d double) bool { return !d.isCertain })
-	default:
+	if len(open) > 0 && !hasAny(l.answers.Accept, acceptSameSales, acceptAdd) {
 		l.plan.question = doublesQuestion(open, r.zones[0])
 	}
 	for _, d := range doubles {
-		l.countOnce(d, r)
+		if d.isCertain || slices.Contains(l.answers.Accept, acceptSameSales) {
+			l.countOnce(d, r)
+		}
 	}
 	l.keepReplaced(r, all)
 	return nil

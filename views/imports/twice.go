@@ -54,7 +54,7 @@ const splitWithin = time.Minute
 // have such orders.
 func (u *Understanding) findSubOrders(ctx context.Context) (map[string]bool, error) {
 	isOfWooCommerce := func(r detect.Reading) bool { return strings.HasPrefix(r.Preset, "woocommerce") }
-	if !slices.ContainsFunc(u.source.readings, isOfWooCommerce) {
+	if u.source == nil || !slices.ContainsFunc(u.source.readings, isOfWooCommerce) { // only an import can ask
 		return nil, nil
 	}
 	type order struct {
