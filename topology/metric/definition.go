@@ -1,6 +1,7 @@
 package metric
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 
@@ -83,6 +84,18 @@ func (d *Definition) wrong(n int, field string, err error) *DefinitionError {
 	e := &DefinitionError{Index: n, Metric: d.Name, Field: field, Err: err, File: d.at.name}
 	e.Line, e.Column = d.at.find(field)
 	return e
+}
+
+// CheckNewName returns the mistake if the nth definition of a file has a name that means something else. Compile
+// accepts such names, because earlier versions have stored them.
+func (d *Definition) CheckNewName(n int) *DefinitionError {
+	switch {
+	case d.Name == "new":
+		return d.wrong(n, "name", errors.New("new is the address of the form for a new metric; choose another name"))
+	case strings.HasPrefix(d.Name, "weir_"):
+		return d.wrong(n, "name", errors.New("names that start with weir_ are for monitors on weir itself; choose another"))
+	}
+	return nil
 }
 
 // Unwrap returns the cause.

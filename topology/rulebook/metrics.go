@@ -78,6 +78,23 @@ func checkMetrics(d, sent *metric.Document) (*metric.Set, error) {
 	return set, nil
 }
 
+// checkNames rejects the names that mean something else, unless an earlier version has already stored them.
+func checkNames(sent, stored *metric.Document) error {
+	var taken rule.Problems
+	for i, m := range sent.Metrics {
+		if slices.ContainsFunc(stored.Metrics, func(d metric.Definition) bool { return d.Name == m.Name }) {
+			continue
+		}
+		if wrong := m.CheckNewName(i); wrong != nil {
+			taken = append(taken, problemOf(wrong))
+		}
+	}
+	if len(taken) > 0 {
+		return taken
+	}
+	return nil
+}
+
 // metrics parses the stored metric definitions and attaches the periods in which each was active.
 func (d *Document) metrics(name string) (*metric.Document, error) {
 	parsed, err := metric.ParseUntrusted(name, d.YAML())
@@ -125,6 +142,9 @@ func (b *Book) CompileMetrics() (*metric.Set, error) {
 func (b *Book) OverMetrics(over *metric.Document, prune bool) (Document, error) {
 	below, err := b.Document.metrics(b.name())
 	if err != nil {
+		return Document{}, err
+	}
+	if err := checkNames(over, below); err != nil {
 		return Document{}, err
 	}
 	next := below.Over(over, prune)

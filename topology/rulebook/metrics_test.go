@@ -99,6 +99,9 @@ func TestInvalidMetricsAreRejected(t *testing.T) {
 		"metrics:\n  - {name: a, on: order.created, value: count, labels: [regoin]}\n":             "metrics.yaml:2:",
 		"metrics:\n  - {name: a, on: order.created, value: count, where: country == Germany}\n":    "metric a: where: ",
 		"metrics:\n  - {name: rate, ratio: {over: [{metric: payd}], under: [{metric: orders}]}}\n": "did you mean paid?",
+
+		"metrics:\n  - {name: new, on: order.created, value: count}\n":               "metric new: name: ",
+		"metrics:\n  - {name: weir_dead_letters, on: order.created, value: count}\n": "monitors on weir itself",
 	} {
 		if _, err := b.OverMetrics(metricsOf(t, text), false); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %s", text, err, want)
@@ -106,5 +109,20 @@ func TestInvalidMetricsAreRejected(t *testing.T) {
 	}
 	if _, err := ParseMetrics("metrics.yaml", []byte("metrics:\n  - {nam: a}\n")); err == nil || !strings.Contains(err.Error(), "metrics.yaml:2:6: unknown field") {
 		t.Errorf("%v", err)
+	}
+}
+
+func TestAStoredMetricKeepsAReservedName(t *testing.T) {
+	d := metricsOf(t, shopMetrics)
+	d = d.Over(metricsOf(t, "metrics:\n  - {name: new, on: order.created, value: count}\n"), false)
+	set, err := d.Compile()
+	if err != nil {
+		t.Fatal(err)
+	}
+	b := &metricBook{t: t}
+	b.Document = Succeed(Document{}, KeepMetrics(d, set), "", time.Time{})
+	b.apply("metrics:\n  - {name: new, on: order.created, value: count, labels: [country]}\n", false)
+	if set, err := b.CompileMetrics(); err != nil || len(set.Lookup("new").Labels) != 1 {
+		t.Errorf("the stored metric can't be changed: %v", err)
 	}
 }
