@@ -181,7 +181,7 @@ func (c *composer) get(ctx context.Context, path string, params url.Values, into
 	defer context.AfterFunc(ctx, cancel)()
 	response := request.Ask(anonymous)
 	var state struct {
-		Meta struct{ Partial, Loading bool }
+		Meta struct{ Partial, Limited, Loading bool }
 	}
 	switch status := response.Status; {
 	case ctx.Err() != nil:
@@ -190,8 +190,11 @@ func (c *composer) get(ctx context.Context, path string, params url.Values, into
 		return fmt.Errorf("%s returned status %d", path, status)
 	case status != http.StatusOK:
 		return errOnlyOnBoard
-	case json.Unmarshal(response.Body, &state) == nil && (state.Meta.Partial || state.Meta.Loading):
+	case json.Unmarshal(response.Body, &state) == nil && (state.Meta.Partial && !state.Meta.Limited ||
+		state.Meta.Loading):
 		return errLoading
+	case state.Meta.Limited: // waiting won't complete it, and only the board has room for the warning
+		return errOnlyOnBoard
 	}
 	return json.Unmarshal(response.Body, into)
 }
