@@ -404,7 +404,9 @@ func shows(t *testing.T, up *running, e expression) int {
 		Warnings, Infos []string
 		Data            struct{ Result []json.RawMessage }
 	}
-	if err := json.Unmarshal(body, &a); err != nil || a.Status != "success" || len(a.Warnings)+len(a.Infos) > 0 {
+	err = json.Unmarshal(body, &a)
+	isEstimate := func(text string) bool { return strings.Contains(text, " are estimates; ") } // as all quantiles are
+	if err != nil || a.Status != "success" || len(slices.DeleteFunc(a.Warnings, isEstimate))+len(a.Infos) > 0 {
 		t.Errorf("%s: %v %.500s\n%s", e.from, err, body, e.text)
 	}
 	return len(a.Data.Result)

@@ -95,14 +95,14 @@ func windowCells(row query.Row, unit string) []string {
 	}
 
 	format := func(v any) string {
-		value, _ := gridCell(v, unit, row.Exponent).(gridValue)
+		value, _ := roughIf(row.Estimate, gridCell(v, unit, row.Exponent)).(gridValue)
 		return cmp.Or(value.readable, "-")
 	}
 	for _, q := range sortedNames(row.Quantiles) {
 		cells = append(cells, "q"+q+"="+format(row.Quantiles[q]))
 	}
 	for _, e := range row.Top {
-		cells = append(cells, fmt.Sprintf("%s=%d", plainLine(e.Value), e.Count))
+		cells = append(cells, plainLine(e.Value)+"="+format(float64(e.Count)))
 	}
 	if len(row.Quantiles)+len(row.Top) == 0 {
 		cells = append(cells, format(row.Value))

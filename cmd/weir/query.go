@@ -119,7 +119,7 @@ func (q *queryCommand) run(ctx context.Context, name string) error {
 	}
 	q.printZone(rows.Zone)
 	q.noteNoMatch(name, len(rows.Rows))
-	return q.print(rows, rowsGrid(&rows), rows.Warnings)
+	return q.print(rows, rowsGrid(&rows, q.format), rows.Warnings)
 }
 
 // moveWindow reads --by day as --window day, unless there is a field of that name.
@@ -202,13 +202,8 @@ func askQuery[T any](ctx context.Context, e *env.Env, path string) (T, error) {
 }
 
 func (q *queryCommand) askFigure(ctx context.Context, name string) error {
-	shop, err := askQuery[api.Shop](ctx, q.Env, "/v1/shop")
-	if err != nil {
-		return err
-	}
-	for param, usual := range map[string]string{"source": "auto", "window": query.WindowAll, "tz": shop.TimeZone} {
-		q.params.Set(param, cmp.Or(q.params.Get(param), usual))
-	}
+	q.params.Set("source", "auto") // so that a window without --from reaches back to the first order
+	q.params.Set("window", cmp.Or(q.params.Get("window"), query.WindowAll))
 	answer, err := askQuery[query.Answer](ctx, q.Env, "/v1/metrics/"+url.PathEscape(name)+"?"+q.params.Encode())
 	if err != nil {
 		return err
@@ -216,7 +211,7 @@ func (q *queryCommand) askFigure(ctx context.Context, name string) error {
 	q.printZone(answer.Zone)
 	q.printCompared(answer.Compared)
 	q.noteNoMatch(name, len(answer.Series))
-	cells := answerGrid(&answer)
+	cells := answerGrid(&answer, q.format)
 	if len(cells) == 1 && q.format == "text" {
 		cells = append(cells, []any{emptyCell(&answer)})
 	}
@@ -234,8 +229,7 @@ func emptyCell(a *query.Answer) string {
 	return "no value, because nothing in this range counts"
 }
 
-// printZone names the time zone, which by default differs from that of the API. It goes to standard error, so that
-// programs can read the table as before. JSON has it in the field tz.
+// printZone names the time zone on standard error, so that programs can read the table. JSON has it in the field tz.
 func (q *queryCommand) printZone(zone string) {
 	if zone != "" && q.format != "json" {
 		fmt.Fprintln(q.err, "note: the time zone is", env.Printable(zone))
@@ -376,8 +370,31 @@ func gridCell(v any, unit string, exponent *int) any {
 	return gridValue{strconv.FormatFloat(n, 'f', -1, 64), readable}
 }
 
-func startCell(t time.Time) any {
-	return gridValue{t.Format(time.RFC3339), t.Format("2006-01-02 15:04")}
+// roughIf puts a tilde before a value that is an estimate. CSV has a column for that instead.
+func roughIf(isEstimate bool, cell any) any {
+	if value, ok := cell.(gridValue); ok && isEstimate {
+		return gridValue{value.exact, "~" + value.readable}
+	}
+	return cell
+}
+
+// zoneNamed returns the time zone of an answer.
+func zoneNamed(name string) *time.Location {
+	zone, _ := query.ParseZone(name)
+	return cmp.Or(zone, time.UTC)
+}
+
+// startCell shows a time in a zone. It adds the offset if the clocks show that time twice, because they are put back.
+func startCell(t time.Time, zone *time.Location) any {
+	const layout = "2006-01-02 15:04"
+	t = t.In(zone)
+	readable := t.Format(layout)
+	if slices.ContainsFunc([]time.Duration{-120, -60, -30, 30, 60, 120}, func(minutes time.Duration) bool {
+		return t.Add(minutes*time.Minute).Format(layout) == readable
+	}) {
+		readable += t.Format(" -07:00")
+	}
+	return gridValue{t.Format(time.RFC3339), readable}
 }
 
 // gridRow collects a row together with the names of its cells.
@@ -387,23 +404,28 @@ func (r *gridRow) add(name string, cell any) {
 	r.names, r.cells = append(r.names, name), append(r.cells, cell)
 }
 
-func rowsGrid(result *api.FactRows) grid {
+func rowsGrid(result *api.FactRows, format string) grid {
 	converted := slices.ContainsFunc(result.Rows, func(r api.FactRow) bool { return r.Currency != r.Labels["currency"] })
+	zone := zoneNamed(result.Zone)
+	marks := format == "csv" && slices.ContainsFunc(result.Rows, func(r api.FactRow) bool { return r.Estimate })
 	rowOf := func(from api.FactRow) (r gridRow) {
 		for _, c := range result.Columns {
 			switch {
 			case c.Role == "start" && from.Start != nil:
-				r.add(c.Name, startCell(*from.Start))
+				r.add(c.Name, startCell(*from.Start, zone))
 			case c.Role == "label":
 				r.add(c.Name, from.Labels[c.Name])
 			case c.Kind == "ratio": // may be units per order, which isn't a percentage
-				r.add(c.Name, gridCell(from.Values[c.Name], "", nil))
+				r.add(c.Name, roughIf(from.Estimate, gridCell(from.Values[c.Name], "", nil)))
 			default:
-				r.add(c.Name, gridCell(from.Values[c.Name], c.Kind, from.Exponent))
+				r.add(c.Name, roughIf(from.Estimate, gridCell(from.Values[c.Name], c.Kind, from.Exponent)))
 			}
 		}
 		if converted {
 			r.add("converted_to", from.Currency)
+		}
+		if marks {
+			r.add("estimate", strconv.FormatBool(from.Estimate))
 		}
 		return r
 	}
@@ -415,12 +437,16 @@ func rowsGrid(result *api.FactRows) grid {
 }
 
 // answerGrid returns a row for each point, or for each entry of a top list. Totals are sorted largest first.
-func answerGrid(a *query.Answer) grid {
+func answerGrid(a *query.Answer, format string) grid {
 	series, quantiles := slices.Clone(a.Series), map[string]float64{}
+	zone, marks := zoneNamed(a.Zone), format == "csv" && a.HasEstimates()
 	if a.Window == query.WindowAll {
 		slices.SortStableFunc(series, func(x, y query.Series) int {
 			return cmp.Or(strings.Compare(x.Labels["currency"], y.Labels["currency"]), cmp.Compare(rankOf(y), rankOf(x)))
 		})
+	}
+	if a.Converted != nil && format == "text" { // a program would add them to the converted total
+		series = append(series, ownTotals(a.Converted)...)
 	}
 	for _, s := range series {
 		for _, p := range s.Points {
@@ -430,13 +456,25 @@ func answerGrid(a *query.Answer) grid {
 	g := grid{{a.Metric}}
 	for _, s := range series {
 		for _, p := range s.Points {
-			for _, r := range pointRows(a, s, p, slices.Sorted(maps.Keys(quantiles))) {
+			for _, r := range pointRows(a, s, p, slices.Sorted(maps.Keys(quantiles)), zone) {
+				if marks {
+					r.add("estimate", strconv.FormatBool(p.HasEstimate()))
+				}
 				g[0] = r.names
 				g = append(g, r.cells)
 			}
 		}
 	}
 	return g
+}
+
+// ownTotals returns a series for each currency that has no exchange rate.
+func ownTotals(c *query.Converted) (series []query.Series) {
+	for _, t := range c.Totals {
+		series = append(series, query.Series{Labels: map[string]string{"currency": t.Currency}, Exponent: t.Exponent,
+			Points: []query.Point{{Value: t.Value, Estimate: t.Estimate}}})
+	}
+	return series
 }
 
 // rankOf returns the value of a series with one point. (other) and the unknown customer rank last.
@@ -449,10 +487,11 @@ func rankOf(s query.Series) float64 {
 	return value
 }
 
-func pointRows(a *query.Answer, s query.Series, p query.Point, quantiles []string) (rows []gridRow) {
+func pointRows(a *query.Answer, s query.Series, p query.Point, quantiles []string, zone *time.Location,
+) (rows []gridRow) {
 	labels := func() (r gridRow) {
 		if a.Window != query.WindowAll {
-			r.add("start", startCell(p.Start))
+			r.add("start", startCell(p.Start, zone))
 		}
 		for _, name := range slices.Sorted(maps.Keys(s.Labels)) {
 			r.add(name, s.Labels[name])
@@ -464,27 +503,27 @@ func pointRows(a *query.Answer, s query.Series, p query.Point, quantiles []strin
 			r := labels()
 			r.add("entry", e.Value)
 			r.add("name", e.Name)
-			r.add(a.Metric, gridCell(float64(e.Count), "", nil))
+			r.add(a.Metric, roughIf(p.Estimate, gridCell(float64(e.Count), "", nil)))
 			rows = append(rows, r)
 		}
 		return rows
 	}
 	r := labels()
-	r.add(a.Metric, gridCell(p.Value, a.Unit, s.Exponent))
+	r.add(a.Metric, roughIf(p.Estimate, gridCell(p.Value, a.Unit, s.Exponent)))
 	for _, q := range quantiles {
 		var value any
 		if p.Quantiles != nil {
 			value = p.Quantiles[q]
 		}
-		r.add("q"+q, gridCell(value, a.Unit, nil))
+		r.add("q"+q, roughIf(p.Estimate, gridCell(value, a.Unit, nil)))
 	}
 	if a.Compared != nil {
 		previous, change := cmp.Or(p.Previous, &query.Previous{}), any(nil)
 		if previous.Change != nil {
 			change = *previous.Change
 		}
-		r.add("previous", gridCell(previous.Value, a.Unit, s.Exponent))
-		r.add("change", gridCell(change, "ratio", nil))
+		r.add("previous", roughIf(previous.Estimate, gridCell(previous.Value, a.Unit, s.Exponent)))
+		r.add("change", roughIf(p.HasEstimate(), gridCell(change, "ratio", nil)))
 	}
 	return []gridRow{r}
 }

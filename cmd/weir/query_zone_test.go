@@ -1,9 +1,14 @@
 package main
 
 import (
+	"errors"
 	"net/http"
 	"strings"
 	"testing"
+	"time"
+
+	"weir/topology/metric"
+	"weir/views/query"
 )
 
 func TestEveryAnswerNamesItsTimeZone(t *testing.T) {
@@ -15,13 +20,11 @@ func TestEveryAnswerNamesItsTimeZone(t *testing.T) {
 	up.awaitAnswer("", "/v1/facts/orders?where=paid:true", `"count":1`)
 	up.awaitAnswer("", "/v1/orders", `"total":1`)
 
-	for path, usual := range map[string]string{
-		"metrics/orders?window=all": "UTC", "metrics/orders?window=1h": "UTC", "metrics/orders?window=day": "UTC",
-		"metrics/total_sales?window=all": "UTC", "orders?limit=5": "UTC",
-		"orders?source=facts&metric=total_sales": "UTC",
-		"facts/orders?by=channel":                shops, "orders?source=facts": shops, "metrics/orders/why?from=now-1d": shops,
+	for _, path := range []string{"metrics/orders?window=all", "metrics/orders?window=1h", "metrics/orders?window=day",
+		"metrics/total_sales?window=all", "orders?limit=5", "orders?source=facts&metric=total_sales",
+		"facts/orders?by=channel", "orders?source=facts", "metrics/orders/why?from=now-1d",
 	} {
-		for given, want := range map[string]string{"": usual, "&tz=Europe/Madrid": "Europe/Madrid"} {
+		for given, want := range map[string]string{"": shops, "&tz=Europe/Madrid": "Europe/Madrid"} {
 			up.awaitAnswer("", "/v1/"+path+given, `"tz":"`+want+`"`)
 			if strings.Contains(path, "why") { // it has no table
 				continue
@@ -45,5 +48,25 @@ func TestEveryAnswerNamesItsTimeZone(t *testing.T) {
 				t.Errorf("%s as %s: %+v", question, format, got)
 			}
 		}
+	}
+}
+
+func TestTablesTellRepeatedHoursAndEstimatesApart(t *testing.T) {
+	a := &query.Answer{Metric: "customers", Kind: metric.Distinct, Window: "hour", Zone: "Europe/Berlin",
+		Series: []query.Series{{}}}
+	for hour := range 3 {
+		a.Series[0].Points = append(a.Series[0].Points, query.Point{Value: 300.0, Estimate: hour == 0,
+			Start: time.Date(2026, 10, 25, hour, 0, 0, 0, time.UTC)})
+	}
+	var text, table strings.Builder
+	if err := errors.Join(answerGrid(a, "text").writeText(&text), answerGrid(a, "csv").writeCSV(&table)); err != nil {
+		t.Fatal(err)
+	}
+	const want = "start customers 2026-10-25 02:00 +02:00 ~300 2026-10-25 02:00 +01:00 300 2026-10-25 03:00 300"
+	if got := strings.Join(strings.Fields(text.String()), " "); got != want {
+		t.Errorf("got %s", got)
+	}
+	if got := table.String(); !strings.HasPrefix(got, "start,customers,estimate\n2026-10-25T02:00:00+02:00,300,true\n") {
+		t.Errorf("as CSV: %s", got)
 	}
 }

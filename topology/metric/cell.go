@@ -33,7 +33,6 @@ func (m *Metric) Merge(into, delta *table.Cell) error {
 	into.Late += delta.Late
 	into.Revised += delta.Revised
 	into.ExtraEvents += delta.ExtraEvents
-	into.HasUndoneValues = into.HasUndoneValues || delta.HasUndoneValues
 	if delta.Ranged {
 		if !into.Ranged {
 			into.Min, into.Max, into.Ranged = delta.Min, delta.Max, true
@@ -105,13 +104,30 @@ func Empty(c *table.Cell) bool {
 		len(c.Top) == 0 && len(c.Sessions) == 0 && len(c.Slices) == 0 && len(c.Subtotals) == 0 && c.Undone == nil
 }
 
-// countDistinct returns a cell's number of distinct values.
+// countDistinct returns a cell's number of distinct values, which is at most that of its events.
 func countDistinct(c *table.Cell) (uint64, error) {
 	n, err := sketch.EstimateDistinct(c.GetDistinct())
-	if c.GetHasUndoneValues() {
-		n = min(n, uint64(c.Count))
+	return min(n, uint64(max(0, c.GetCount()))), err
+}
+
+// QuantilesOf returns a cell's quantiles in milliseconds, or nil if it is empty. The middle of a sketch's bin can lie
+// beyond the cell's minimum or maximum, so they are kept within those.
+func QuantilesOf(c *table.Cell, quantiles ...float64) ([]float64, error) {
+	values, err := sketch.QuantilesAt(c.GetQuantiles(), quantiles...)
+	for i := 0; i < len(values) && c.GetRanged(); i++ {
+		values[i] = min(max(values[i], float64(c.Min)), float64(c.Max))
 	}
-	return n, err
+	return values, err
+}
+
+// IsEstimated reports whether the metric's rows give only estimates. That is so even for few values, because a sketch
+// keeps those of deleted orders, and doesn't know which guests have an account.
+func (m *Metric) IsEstimated() bool {
+	if d := m.Derived; d != nil {
+		isDistinct := func(p Part) bool { return p.Distinct }
+		return slices.ContainsFunc(d.Over, isDistinct) || slices.ContainsFunc(d.Under, isDistinct)
+	}
+	return m.Kind == Distinct || m.Kind == Quantiles || m.Kind == Top
 }
 
 // Number is the one number that a cell shows: a count, a number of distinct values, or a sum. The API, PromQL and scenarios all
@@ -165,7 +181,7 @@ func (m *Metric) Value(c *table.Cell) (Value, error) {
 		}
 		v.Distinct = n
 	case Quantiles:
-		at, err := sketch.QuantilesAt(c.Quantiles, 0.5, 0.9, 0.95, 0.99)
+		at, err := QuantilesOf(c, 0.5, 0.9, 0.95, 0.99)
 		if err != nil {
 			return v, fmt.Errorf("metric %s: %w", m.Name, err)
 		}
@@ -186,16 +202,29 @@ func (m *Metric) Value(c *table.Cell) (Value, error) {
 	return v, nil
 }
 
-// Amount returns what a row contributes to the part; rows whose label is another count nothing.
+// Selects reports whether the part counts the rows with the given labels.
+func (p *Part) Selects(labels []string) bool {
+	i := slices.Index(p.Metric.Labels, p.Label)
+	return p.Label == "" || i >= 0 && i < len(labels) && labels[i] == p.Value
+}
+
+// Amount returns what a row contributes to the part; rows whose label is another count nothing. The amounts of a
+// distinct part don't add up, so merge its rows first.
 func (p *Part) Amount(labels []string, c *table.Cell) int64 {
-	if p.Label != "" {
-		i := slices.Index(p.Metric.Labels, p.Label)
-		if i < 0 || i >= len(labels) || labels[i] != p.Value {
-			return 0
-		}
+	if !p.Selects(labels) {
+		return 0
 	}
-	if p.Sum {
-		return c.Sum
+	return p.Number(c)
+}
+
+// Number returns what the part reads from a cell, which must have passed Check.
+func (p *Part) Number(c *table.Cell) int64 {
+	switch {
+	case p.Sum:
+		return c.GetSum()
+	case p.Distinct:
+		n, _ := countDistinct(c)
+		return int64(n)
 	}
-	return c.Count
+	return c.GetCount()
 }

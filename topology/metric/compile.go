@@ -77,6 +77,25 @@ type Metric struct {
 // order, can't be read from their rows: it counts them from then on.
 func (m *Metric) CountsRows() bool { return m.Session == nil && m.source.event.HasOrder() }
 
+// Addable returns the windows from which longer periods can be added up, finest first. Those are the tumbling ones or,
+// if there are none, the hopping ones. Of these, only the rows that start at a multiple of their length may be added.
+func (m *Metric) Addable() []Window {
+	for _, kind := range []window.Kind{window.Tumbling, window.Hopping} {
+		all := slices.DeleteFunc(slices.Clone(m.Windows), func(w Window) bool {
+			return w.Kind != kind || w.Size%w.Advance != 0
+		})
+		if len(all) > 0 {
+			return all
+		}
+	}
+	return nil
+}
+
+// Overlaps reports whether the metric has only hopping and sliding windows.
+func (m *Metric) Overlaps() bool {
+	return !slices.ContainsFunc(m.Windows, func(w Window) bool { return w.Kind == window.Tumbling })
+}
+
 // Stage returns the funnel stage that the metric's condition selects, or "" if it doesn't select exactly one.
 func (m *Metric) Stage() string {
 	if c := m.where; c != nil && c.field == "stage" && !c.negate && len(c.values) == 1 {
@@ -105,6 +124,7 @@ type Derived struct{ Over, Under []Part }
 type Part struct {
 	Metric       *Metric
 	Sum          bool
+	Distinct     bool // it is their number of distinct values instead
 	Label, Value string
 }
 
@@ -178,6 +198,8 @@ func compile(d *Definition) (m *Metric, field string, err error) {
 	if !validName(d.Name) {
 		return nil, "name", fmt.Errorf("%q: use up to 64 lowercase letters, digits and _, starting with a letter", d.Name)
 	}
+	d = new(*d)
+	d.complete(usualDefaults)
 	m = &Metric{Name: d.Name, Help: d.Help, Unit: d.Unit, MaxSeries: d.MaxSeries, Began: d.Began}
 	if d.Ratio != nil {
 		if d.On != "" || d.Value != "" || d.Labels != nil || d.Windows != nil {
@@ -476,11 +498,11 @@ func (s *Set) part(d *PartDefinition) (Part, error) {
 		return Part{}, fmt.Errorf("%q is unknown or is itself a ratio%s", d.Metric,
 			spelling.Suggest(d.Metric, s.stored()))
 	}
-	p := Part{Metric: m, Sum: m.Kind == Sum}
+	p := Part{Metric: m, Sum: m.Kind == Sum, Distinct: m.Kind == Distinct}
 	switch d.Of {
 	case "":
 	case "count":
-		p.Sum = false
+		p.Sum, p.Distinct = false, false
 	case "sum":
 		if m.Kind != Sum {
 			return p, fmt.Errorf("%s is not a sum", m.Name)

@@ -26,6 +26,10 @@ type Defaults struct {
 	MaxSeries int                `yaml:"max_series,omitempty"`
 }
 
+// usualDefaults apply where neither a metric nor its file sets a value. The built-in metrics have the same.
+var usualDefaults = Defaults{Grace: "24h", MaxSeries: 10_000,
+	Windows: []WindowDefinition{{"1m", "48h"}, {"1h", "90d"}, {"1d", "20y"}}}
+
 // maxFileBytes allows MaxMetrics definitions of 2 KiB each. A built-in definition takes about 300 bytes.
 const maxFileBytes = 1 << 20
 

@@ -161,7 +161,7 @@ func (c *claim) disagreement(m *Metric, cell *table.Cell) string {
 		}
 	case Quantiles:
 		slices.Sort(c.values)
-		at := func(q float64) float64 { return float64(c.values[int(q*float64(len(c.values)-1))]) / 1000 }
+		at := func(q float64) float64 { return float64(c.values[(int(q*100+.5)*len(c.values)-1)/100]) / 1000 }
 		for _, q := range [][2]float64{{v.P50, at(0.5)}, {v.P90, at(0.9)}, {v.P99, at(0.99)}, {v.Min, at(0)}, {v.Max, at(1)}} {
 			if d := q[0] - q[1]; max(d, -d) > 0.0101*max(q[1], -q[1]) {
 				return fmt.Sprintf("quantiles %+v of %v", v, c.values)

@@ -21,10 +21,10 @@ func subtract(c, undone *table.Cell) error {
 		c.Count -= undone.Count
 		c.Top, c.Sum = sketch.SubtractTop(c.Top, undone.Top, c.Sum-undone.Sum)
 	default:
-		c.Count, c.Sum, c.HasUndoneValues = c.Count-undone.Count, c.Sum-undone.Sum, len(c.Distinct) > 0
+		c.Count, c.Sum = c.Count-undone.Count, c.Sum-undone.Sum
 	}
 	if c.ExtraEvents = events - c.Count; events <= 0 || c.Count <= 0 {
-		c.Count, c.Sum, c.ExtraEvents, c.Min, c.Max, c.Ranged, c.HasUndoneValues = 0, 0, 0, 0, 0, false, false
+		c.Count, c.Sum, c.ExtraEvents, c.Min, c.Max, c.Ranged = 0, 0, 0, 0, 0, false
 		c.Distinct, c.Quantiles, c.Top = nil, nil, nil
 	}
 	return nil

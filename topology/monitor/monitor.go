@@ -153,13 +153,13 @@ func (m *Monitor) StepOf(def *metric.Metric) time.Duration {
 func Step(def *metric.Metric) (step time.Duration) { return max(shortestWindow(def, 0), time.Minute) }
 
 // shortestWindow returns the length of the shortest window that can be added up and is kept for longer than a period.
-func shortestWindow(def *metric.Metric, period time.Duration) (size time.Duration) {
-	for _, w := range def.Windows {
-		if w.Fixed() && w.Size == w.Advance && w.Retention > period && (size == 0 || w.Size < size) {
-			size = w.Size
+func shortestWindow(def *metric.Metric, period time.Duration) time.Duration {
+	for _, w := range def.Addable() {
+		if w.Retention > period {
+			return w.Size
 		}
 	}
-	return size
+	return 0
 }
 
 // Threshold returns the fixed limit in the metric's unit, except that money is in major units.

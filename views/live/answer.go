@@ -80,9 +80,11 @@ func nextAnswer(last *answer, r route.Response, s shape, clocks []string, askedA
 	}
 	return &answer{rows: rows, info: info, bytes: len(r.Body), sum: h.Sum64(), status: r.Status, audit: r.Audit,
 		state:     responseState{ETag: r.ETag},
-		isPartial: meta.Partial, isLoading: meta.Loading, isUnsettled: meta.Partial || meta.Loading || meta.Warning != "",
+		isPartial: meta.IsFilling(), isLoading: meta.Loading,
+		isUnsettled: meta.IsFilling() || meta.Loading || meta.Warning != "" && meta.Warning != query.TooManySeries,
 		fresh: Freshness{Watermark: meta.Watermark, AsOf: meta.AsOf, CaughtUpAt: meta.CaughtUpAt,
-			LagRecords: meta.LagRecords, Partitions: Partitions(meta.Partitions), AwaitingOrder: meta.AwaitingOrder}}
+			LagRecords: meta.LagRecords, Partitions: Partitions(meta.Partitions),
+			AwaitingOrder: meta.AwaitingOrder}.limitedIf(meta.Limited)}
 }
 
 // failedAnswer keeps the last body only if the problem may pass.

@@ -29,6 +29,9 @@ func (c *cohort) join(s *subscription, epoch string, seq uint64) error {
 	if c.record(s); err != nil && !errors.Is(err, errUnanswered) {
 		return err
 	}
+	if s.mayMove && c.metrics.needsFacts() {
+		return errInexact
+	}
 	if c.subs[s] = struct{}{}; !c.loaded {
 		return nil // publish sends its snapshot
 	}

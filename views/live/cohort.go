@@ -62,14 +62,15 @@ type step struct {
 
 // subscription ties one id of one connection to a cohort. sent and paused belong to cohort.mu.
 type subscription struct {
-	id     string
-	conn   *conn
-	client client // in whose share it counts
-	cohort *cohort
-	sent   uint64 // sequence number that the client will hold once its queue is written; 0 before the snapshot
-	paused bool
-	masks  bool         // its filter had masks, whose values no problem may quote
-	audit  *route.Audit // what was last recorded for it; belongs to cohort.mu
+	id      string
+	conn    *conn
+	client  client // in whose share it counts
+	cohort  *cohort
+	sent    uint64 // sequence number that the client will hold once its queue is written; 0 before the snapshot
+	paused  bool
+	mayMove bool         // the route can answer it instead; see errInexact
+	masks   bool         // its filter had masks, whose values no problem may quote
+	audit   *route.Audit // what was last recorded for it; belongs to cohort.mu
 }
 
 func (c *cohort) members() int {
@@ -196,7 +197,7 @@ func (c *cohort) turn(tell bool) error {
 
 // refresh brings the feed up to date and numbers the change. Caller holds c.mu.
 func (c *cohort) refresh() error {
-	began, shown := time.Now(), c.shown()
+	began, shown, wasLimited := time.Now(), c.shown(), c.metrics.isLimited()
 	ops, err := c.refreshFeed()
 	if c.response == nil {
 		c.hub.stats.refresh.Observe(time.Since(began).Seconds())
@@ -208,7 +209,7 @@ func (c *cohort) refresh() error {
 	if err != nil {
 		return err
 	}
-	if c.loaded && len(ops) == 0 && c.shown() == shown {
+	if c.loaded && len(ops) == 0 && c.shown() == shown && c.metrics.isLimited() == wasLimited {
 		return nil
 	}
 	if c.isRefused = c.isRefused || !c.account(ops); c.isRefused {

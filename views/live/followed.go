@@ -32,16 +32,18 @@ type responseFeed struct {
 	heldRows
 }
 
+func (r *responses) hasRoutes() bool { return r.routes.Load() != nil }
+
 // follows reports whether a route answers the topic, whatever else the server offers.
 func (r *responses) follows(topic string, filter url.Values) bool {
-	return r.routes.Load() != nil && (strings.HasPrefix(topic, "/") || strings.HasPrefix(topic, string(asFacts)) ||
+	return r.hasRoutes() && (strings.HasPrefix(topic, "/") || strings.HasPrefix(topic, string(asFacts)) ||
 		strings.HasPrefix(topic, string(asPoints)) && filter.Has("source"))
 }
 
 // takesOver reports whether a route may answer what the streaming metrics have refused.
 func (r *responses) takesOver(topic string, refusal error) bool {
 	p, ok := errors.AsType[*Problem](refusal)
-	return ok && r.routes.Load() != nil && strings.HasPrefix(topic, string(asPoints)) &&
+	return ok && r.hasRoutes() && strings.HasPrefix(topic, string(asPoints)) &&
 		(p.Status == http.StatusNotFound || p.Status == http.StatusUnprocessableEntity)
 }
 

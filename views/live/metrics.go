@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"weir/internal/figures/facts/figures"
 	"weir/internal/support/fair"
 	"weir/topology/event"
 	"weir/topology/metric"
@@ -36,6 +37,11 @@ func (m MetricTopics) Open(topic string, filter map[string][]string) (Feed, erro
 		return nil, &Problem{Title: "No such topic", Status: 404, Param: "topic",
 			Detail: "use the path of a GET route, metrics/<name>, facts/<table>, alerts, cases, assessments, " +
 				"orders/<id>, orders or status"}
+	}
+	if len(filter["tz"]) == 0 {
+		zoned := url.Values{"tz": {m.Catalogue.CurrentShop().Location().String()}}
+		maps.Copy(zoned, filter)
+		filter = zoned
 	}
 	set := m.Catalogue.Set()
 	q, err := m.parse(name, filter)
@@ -103,6 +109,25 @@ type metricFeed struct {
 }
 
 func (f *metricFeed) Key() string { return "metrics/" + f.query.Load().Key() }
+
+// errInexact refuses a subscription to the streaming metrics, so that the route answers it from the facts.
+var errInexact = errors.New("the stored orders have a more exact answer")
+
+// needsFacts reports whether the route should answer instead. Before the feed has read its rows, only the definition of
+// its metric can say so. Sums and counts that the rows have exactly never need the facts.
+func (f *metricFeed) needsFacts() bool {
+	q := f.query.Load()
+	if !q.Def.IsEstimated() && (f.table == nil || f.table.IsExact(f.now())) {
+		return false
+	}
+	_, hasFigure := figures.Lookup(f.of, q.Def.Name)
+	return hasFigure
+}
+
+// isLimited reports whether the rows lack series because of max_series. It may be called on nil.
+func (f *metricFeed) isLimited() bool { return f != nil && f.table != nil && f.table.IsLimited() }
+
+func (f *metricFeed) Freshness() Freshness { return f.heldRows.Freshness().limitedIf(f.isLimited()) }
 
 func (f *metricFeed) Info() json.RawMessage {
 	q := f.query.Load()

@@ -3,6 +3,8 @@ package live
 import (
 	"encoding/json"
 	"time"
+
+	"weir/views/query"
 )
 
 // Subprotocol is the name that both sides agree on in Sec-WebSocket-Protocol.
@@ -126,6 +128,17 @@ type Freshness struct {
 	Partitions Partitions `json:"partitions"`
 
 	AwaitingOrder int64 `json:"awaiting_order,omitempty"`
+	// Partial and Warning are set if the rows lack series because of a metric's max_series.
+	Partial bool   `json:"partial,omitempty"`
+	Warning string `json:"warning,omitempty"`
+}
+
+// limitedIf returns the freshness with the warning about max_series, if that applies.
+func (f Freshness) limitedIf(isLimited bool) Freshness {
+	if isLimited {
+		f.Partial, f.Warning = true, query.TooManySeries
+	}
+	return f
 }
 
 // Partitions says how much of the table stands behind an answer.

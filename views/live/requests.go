@@ -1,6 +1,7 @@
 package live
 
 import (
+	"errors"
 	"fmt"
 	"net/url"
 	"slices"
@@ -75,10 +76,16 @@ func (c *conn) welcome() {
 
 // subscribe makes a subscription or tells why not.
 func (c *conn) subscribe(f *clientFrame) {
-	hadMasks, err := c.trySubscribe(f)
+	try := func() (hadMasks bool, err error) {
+		if hadMasks, err = c.trySubscribe(f, false); errors.Is(err, errInexact) {
+			return c.trySubscribe(f, true)
+		}
+		return hadMasks, err
+	}
+	hadMasks, err := try()
 	if isNoMemory(err) { // the snapshots of the subscriptions before may be in the way
 		c.hub.awaitRoom(c.hub.ctx, c.client().payer())
-		hadMasks, err = c.trySubscribe(f)
+		hadMasks, err = try()
 	}
 	if err != nil {
 		c.refuse(f.ID, err, hadMasks)
@@ -87,9 +94,9 @@ func (c *conn) subscribe(f *clientFrame) {
 
 // trySubscribe makes a subscription, or returns why it can't, and whether the filter had masks. After a panic it
 // returns no error, because the connection is closed.
-func (c *conn) trySubscribe(f *clientFrame) (hadMasks bool, _ error) {
+func (c *conn) trySubscribe(f *clientFrame, needsFacts bool) (hadMasks bool, _ error) {
 	filter := f.filter()
-	isRoute := c.hub.responses.follows(f.Topic, filter)
+	isRoute := needsFacts || c.hub.responses.follows(f.Topic, filter)
 	if p := c.may(f.Topic); p != nil && !isRoute { // a route has its own role
 		return false, p
 	}
@@ -116,11 +123,15 @@ func (c *conn) trySubscribe(f *clientFrame) (hadMasks bool, _ error) {
 				c.hub.limits.PerClient)}
 	}
 	var co *cohort
+	var mayMove bool
 	var err error
 	if c.contain(func() {
 		var feed Feed
 		if !isRoute {
 			feed, err = c.hub.topicsFor(private).Open(f.Topic, filter)
+		}
+		if streamed, ok := feed.(*metricFeed); ok && c.hub.responses.hasRoutes() {
+			isRoute, mayMove = streamed.needsFacts(), true
 		}
 		if isRoute || c.hub.responses.takesOver(f.Topic, err) {
 			hadMasks = false // the route reveals them itself, and keeps them out of its problems
@@ -137,7 +148,8 @@ func (c *conn) trySubscribe(f *clientFrame) (hadMasks bool, _ error) {
 		c.hub.subsOf.release(by)
 		return hadMasks, err
 	}
-	s := &subscription{id: f.ID, conn: c, client: by, cohort: co, masks: hadMasks}
+	s := &subscription{id: f.ID, conn: c, client: by, cohort: co, masks: hadMasks,
+		mayMove: mayMove && !isRoute}
 	c.mu.Lock()
 	c.subs = append(c.subs, s)
 	c.mu.Unlock()

@@ -17,6 +17,7 @@ import (
 	"weir/topology/event"
 	"weir/topology/metric"
 	"weir/topology/monitor"
+	"weir/topology/window"
 	"weir/views/incidents"
 	"weir/views/normal"
 	"weir/views/panics"
@@ -63,12 +64,9 @@ func evaluate(ctx context.Context, m monitor.Monitor, src Source, at time.Time, 
 ) (reading incidents.Reading, err error) {
 	ctx, cancel := context.WithTimeout(ctx, evaluateWithin)
 	defer cancel()
-	t := &test{Source: src, ctx: ctx, m: &m, now: at, isFiring: firing}
-	err = panics.AsError(func() (err error) { // one monitor must not stop the others
-		defer t.close()
+	run := func(t *test) (err error) {
 		var r result
-		switch err = t.prepare(); {
-		case err != nil:
+		switch {
 		case !t.isStock():
 			r, err = t.runLatest()
 		case !t.isQuiet(at, 0):
@@ -80,6 +78,9 @@ func evaluate(ctx context.Context, m monitor.Monitor, src Source, at time.Time, 
 			reading = incidents.Reading{Since: r.Since, Until: r.Until, Waiting: t.whyUntested(r)}
 		}
 		return err
+	}
+	err = panics.AsError(func() error { // one monitor must not stop the others
+		return withTest(test{Source: src, ctx: ctx, m: &m, now: at, isFiring: firing}, run)
 	})
 	if err != nil {
 		reading.Problem = problemOf(err)
@@ -97,7 +98,8 @@ func (t *test) runLatest() (result, error) {
 	if t.wait > predictable { // the minutes may have expired by then
 		step = max(step, time.Hour)
 	}
-	end, length := at.Add(-t.wait).Truncate(step), roundUp(m.Period(), step)
+	end := window.Floor(event.UnixMilli(at.Add(-t.wait).UnixMilli()), step).Time() // as stored windows start
+	length := roundUp(m.Period(), step)
 	if t.isQuiet(at, length) {
 		return result{}, nil
 	}
@@ -152,9 +154,9 @@ type test struct {
 }
 
 // prepare checks the monitor, and reads what all its tests need. Call close afterwards, even if it fails.
-func (t *test) prepare() (err error) {
+func (t *test) prepare(source string) (err error) {
 	m := t.m
-	if t.subject, err = check(t.Catalogue, m); err != nil {
+	if t.subject, err = check(t.Catalogue, m, source); err != nil {
 		return err
 	}
 	if t.params = paramsOf(m); t.figure != nil {
@@ -171,7 +173,7 @@ func (t *test) prepare() (err error) {
 		recovery, _ := m.RecoveryThreshold(t.def)
 		t.limit, t.recovery = t.inUnit(limit), t.inUnit(recovery)
 	case t.figure != nil:
-		t.baseline, err = t.sources.Baseline(t.ctx, t.Ranges, factsRequest(m.Metric, t.params), t.now)
+		t.baseline, err = t.sources.Baseline(t.ctx, t.Ranges, t.factsRequest(m.Metric, t.params), t.now)
 	default:
 		t.baseline, err = t.Ranges.Baseline(t.Metrics, m.Metric, t.params, t.now)
 	}
@@ -251,7 +253,11 @@ func (t *test) total(params url.Values, from, to time.Time) (*query.Answer, erro
 	if err != nil {
 		return nil, err
 	}
-	return query.Run(q, t.Metrics, t.now)
+	a, err := query.Run(q, t.Metrics, t.now)
+	if err == nil && (a.Meta.Limited || a.Unsplit) {
+		return nil, errMerged
+	}
+	return a, err
 }
 
 // hasEvents reports whether the metric counted anything in a period, whatever the filter. If the period is older than

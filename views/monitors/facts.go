@@ -1,6 +1,7 @@
 package monitors
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/url"
@@ -21,27 +22,44 @@ import (
 
 // subject is what a monitor watches.
 type subject struct {
-	def    *metric.Metric  // nil if there is no such figure
-	figure *figures.Figure // with the filter; nil if the stream answers
+	def       *metric.Metric    // nil if there is no such figure
+	figure    *figures.Figure   // with the filter; nil if the stream answers
+	where     []facts.Condition // that filter
+	hasFigure bool              // the facts count the same
 }
 
 func (s subject) isStock() bool { return s.figure != nil && s.figure.IsStock }
 
-// subjectOf returns what a monitor watches, and the mistake that keeps it from being asked.
-func subjectOf(catalogue *query.Catalogue, m *monitor.Monitor) (subject, error) {
-	s := subject{def: catalogue.Get(m.Metric)}
-	if figures.SourceOf(catalogue, m.Metric, nil, m.Where) == figures.Stream {
-		_, err := catalogue.Parse(m.Metric, url.Values{"where": m.Where, "window": {query.WindowAll}})
-		if refusal, ok := query.IsParam(err); ok && s.def != nil { // Monitor.Check reports an unknown metric
-			return s, &rulebook.FieldError{Field: strings.Replace(refusal.Param, "window", "metric", 1),
-				Message: refusal.Detail}
-		}
-		return s, nil
+// subjectOf returns what a monitor watches, and the mistake that keeps it from being asked. It takes the given source,
+// or else that of figures.SourceOf, unless only the other one accepts the monitor.
+func subjectOf(catalogue *query.Catalogue, m *monitor.Monitor, source string) (subject, error) {
+	streamed, refusal := streamedSubject(catalogue, m)
+	figure, hasFigure := figures.Lookup(catalogue.Set(), m.Metric)
+	streamed.hasFigure = hasFigure
+	canStream := streamed.def != nil && refusal == nil
+	if !hasFigure || canStream && cmp.Or(source, figures.SourceOf(catalogue, m.Metric, nil, m.Where)) == figures.Stream {
+		return streamed, refusal
 	}
-	set := catalogue.Set()
-	figure, _ := figures.Lookup(set, m.Metric)
+	stored, err := storedSubject(catalogue.Set(), figure, m)
+	if err != nil && canStream {
+		return streamed, nil
+	}
+	return stored, err
+}
+
+func streamedSubject(catalogue *query.Catalogue, m *monitor.Monitor) (subject, error) {
+	s := subject{def: catalogue.Get(m.Metric)}
+	_, err := catalogue.Parse(m.Metric, url.Values{"where": m.Where, "window": {query.WindowAll}})
+	if refusal, ok := query.IsParam(err); ok && s.def != nil { // Monitor.Check reports an unknown metric
+		return s, &rulebook.FieldError{Field: strings.Replace(refusal.Param, "window", "metric", 1),
+			Message: refusal.Detail}
+	}
+	return s, nil
+}
+
+func storedSubject(set *metric.Set, figure figures.Figure, m *monitor.Monitor) (subject, error) {
 	where, err := scan.ParseWhere(m.Where)
-	s.def, s.figure = new(*figure.Definition(set)), new(figure.Where(where))
+	s := subject{def: new(*figure.Definition(set)), figure: new(figure.Where(where)), where: where, hasFigure: true}
 	s.def.Windows = figures.Windows()
 	schema := facts.NewSchema()
 	for _, t := range s.figure.Terms() {
@@ -59,6 +77,30 @@ func subjectOf(catalogue *query.Catalogue, m *monitor.Monitor) (subject, error) 
 	return s, nil
 }
 
+// errMerged means that the streaming metric has counted some of the monitor's events without their labels.
+var errMerged = refusedError("its metric has more series than its max_series, or got the filter's label only " +
+	"lately; raise max_series, or wait for a whole period")
+
+// withTest prepares a copy of a test, and passes it to run. If the stream turns out to have merged the events that the
+// monitor needs, it does so again on the facts.
+func withTest(of test, run func(*test) error) error {
+	try := func(source string) error {
+		t := of
+		defer t.close()
+		if err := t.prepare(source); err != nil {
+			return err
+		}
+		return run(&t)
+	}
+	if of.Figures == nil {
+		return try(figures.Stream)
+	}
+	if err := try(""); !errors.Is(err, errMerged) {
+		return err
+	}
+	return try(figures.Facts)
+}
+
 // openFacts opens the snapshot that all of the test's queries read. It returns figures.ErrBehind if that may lack
 // events.
 func (t *test) openFacts() error {
@@ -70,9 +112,13 @@ func (t *test) openFacts() error {
 	return t.sources.CheckCurrent(t.now.Truncate(time.Minute))
 }
 
-func factsRequest(name string, params url.Values) figures.Request {
-	where, _ := scan.ParseWhere(params["where"]) // Check has parsed it
-	return figures.Request{Name: name, Params: params, Where: where}
+// factsRequest returns the request for a figure. It has the monitor's filter if the parameters do.
+func (t *test) factsRequest(name string, params url.Values) figures.Request {
+	req := figures.Request{Name: name, Params: params}
+	if params.Has("where") {
+		req.Where = t.where
+	}
+	return req
 }
 
 // refusedError is the reason that the facts gave for refusing a query. It is written for users.
@@ -83,7 +129,7 @@ func (e refusedError) Error() string { return string(e) }
 // timeline reads a figure from the facts. Its errors are never a ParamError, which callers take for a period that isn't
 // kept, but which here means that the query was too slow or too large.
 func (t *test) timeline(name string, params url.Values, from, to time.Time, window string) (figures.Timeline, error) {
-	line, err := t.sources.Timeline(t.ctx, factsRequest(name, params).Between(from, to, window))
+	line, err := t.sources.Timeline(t.ctx, t.factsRequest(name, params).Between(from, to, window))
 	if p, ok := query.IsParam(err); ok {
 		err = refusedError(p.Detail)
 	}

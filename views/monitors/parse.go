@@ -78,8 +78,8 @@ func Decode(r rulebook.Rule) (monitor.Monitor, error) {
 	return m, err
 }
 
-// Active returns the monitors of a revision that fit the current metrics and aren't paused, ready for the checks for
-// incidents. Those that read the facts neither fire nor resolve; they need a Watcher.
+// Active returns the monitors of a revision that aren't paused and whose figure exists, ready for the checks for
+// incidents. Those that only the facts can answer neither fire nor resolve; they need a Watcher.
 func Active(book rulebook.Book, catalogue *query.Catalogue, ranges *normal.Ranges) []incidents.Monitor {
 	return active(book, Source{Catalogue: catalogue, Ranges: ranges}, nil)
 }
@@ -95,17 +95,23 @@ func active(book rulebook.Book, src Source, ofFacts func(m monitor.Monitor, text
 		if err != nil || m.Paused || vitalOf(src.Catalogue, &m) != nil {
 			continue
 		}
-		s, err := check(src.Catalogue, &m)
-		if err != nil {
+		s, mistake := check(src.Catalogue, &m, "")
+		if s.def == nil || checkImpersonal(&m) != nil {
 			continue
 		}
 		one := incidents.Monitor{ID: m.ID, Title: m.Title, Severity: m.Severity, Metric: s.def.Name,
-			Where: conditionsOf(&m), UsesFacts: s.figure != nil,
-			Evaluate: func(rows query.Metrics, at time.Time, firing bool) (incidents.Reading, error) {
-				return Evaluate(m, Source{Catalogue: src.Catalogue, Metrics: rows, Ranges: src.Ranges}, at, firing)
-			}}
-		if one.UsesFacts && ofFacts != nil {
-			one.Evaluate = ofFacts(m, r.YAML)
+			Where: conditionsOf(&m), UsesFacts: s.figure != nil}
+		one.Evaluate = func(rows query.Metrics, at time.Time, firing bool) (incidents.Reading, error) {
+			if mistake != nil { // it was valid when it was saved, and its incident mustn't look resolved
+				return incidents.Reading{Problem: mistake.Error()}, nil
+			}
+			if s.figure == nil || ofFacts == nil {
+				reading, err := Evaluate(m, Source{Catalogue: src.Catalogue, Metrics: rows, Ranges: src.Ranges}, at, firing)
+				if !errors.Is(err, errMerged) || ofFacts == nil || !s.hasFigure {
+					return reading, err
+				}
+			}
+			return ofFacts(m, r.YAML)(rows, at, firing)
 		}
 		all = append(all, one)
 	}
@@ -117,13 +123,13 @@ func Check(catalogue *query.Catalogue, m *monitor.Monitor) error {
 	if figure := vitalOf(catalogue, m); figure != nil {
 		return figure.Check(m)
 	}
-	_, err := check(catalogue, m)
+	_, err := check(catalogue, m, "")
 	return err
 }
 
-// check is like Check, and also returns what the monitor watches.
-func check(catalogue *query.Catalogue, m *monitor.Monitor) (subject, error) {
-	s, err := subjectOf(catalogue, m)
+// check is like Check, and also returns what the monitor watches. See subjectOf for the source.
+func check(catalogue *query.Catalogue, m *monitor.Monitor, source string) (subject, error) {
+	s, err := subjectOf(catalogue, m, source)
 	return s, errors.Join(m.Check(s.def), checkImpersonal(m), err)
 }
 

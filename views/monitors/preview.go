@@ -56,12 +56,16 @@ type TestedValue struct {
 }
 
 // Preview runs a monitor's test on the four weeks before the watermark at, as finely as the stored rows allow.
-func Preview(ctx context.Context, m monitor.Monitor, src Source, at time.Time) (*MonitorPreview, error) {
-	t := &test{Source: src, ctx: ctx, m: &m, now: at}
-	defer t.close()
-	if err := t.prepare(); err != nil {
-		return nil, err
-	}
+func Preview(ctx context.Context, m monitor.Monitor, src Source, at time.Time) (out *MonitorPreview, _ error) {
+	err := withTest(test{Source: src, ctx: ctx, m: &m, now: at}, func(t *test) (err error) {
+		out, err = t.preview()
+		return err
+	})
+	return out, err
+}
+
+func (t *test) preview() (*MonitorPreview, error) {
+	m, at := t.m, t.now
 	if t.isStock() {
 		return t.previewStock()
 	}
@@ -102,7 +106,7 @@ func Preview(ctx context.Context, m monitor.Monitor, src Source, at time.Time) (
 		if _, notKept := query.IsParam(err); notKept {
 			err = nil
 		}
-		if err = cmp.Or(err, ctx.Err()); err != nil {
+		if err = cmp.Or(err, t.ctx.Err()); err != nil {
 			return nil, err
 		}
 		r.isQuiet = t.isQuiet(end.Add(t.wait), over)
@@ -189,9 +193,9 @@ func (p *MonitorPreview) isFiring() bool {
 
 // grain returns the shortest period that can be read throughout a preview, and for how long such periods are kept.
 func (t *test) grain() (grain, kept time.Duration) {
-	for _, w := range t.def.Windows {
+	for _, w := range t.def.Addable() {
 		isBetter := kept < previewOver && w.Retention > kept || w.Retention >= previewOver && w.Size < grain
-		if w.Fixed() && w.Size == w.Advance && isBetter {
+		if isBetter {
 			grain, kept = w.Size, w.Retention
 		}
 	}

@@ -60,7 +60,7 @@ func (w *Watcher) Active(book rulebook.Book) []incidents.Monitor {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	maps.DeleteFunc(w.jobs, func(id string, _ *job) bool {
-		return !slices.ContainsFunc(all, func(m incidents.Monitor) bool { return m.ID == id && m.UsesFacts })
+		return !slices.ContainsFunc(all, func(m incidents.Monitor) bool { return m.ID == id })
 	})
 	return all
 }

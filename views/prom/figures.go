@@ -13,7 +13,6 @@ import (
 	factscan "weir/internal/figures/facts/scan"
 	"weir/topology/metric"
 	"weir/topology/window"
-	"weir/views/query"
 )
 
 // labelGroups is a hidden matcher that tells a selector which labels the aggregation around it groups by.
@@ -29,7 +28,7 @@ func (c *catalogue) addFigures() {
 	schema := facts.NewSchema()
 	for _, figure := range figures.All(c.of) {
 		def := figure.Definition(c.of)
-		if figures.SourceOf(c.metrics, figure.Name, nil, nil) == figures.Facts {
+		if c.of.Lookup(figure.Name) == nil {
 			def = new(*def)
 			f := valueForm(def)
 			if f.fromFacts, f.money = true, figure.HasMoney(schema); f.money {
@@ -74,7 +73,7 @@ func matchesAll(m *labels.Matcher) bool { return m.Type == labels.MatchRegexp &&
 
 // withFields returns the form with the fields that a selector names as further labels. If there are none, it returns
 // f itself. The label by says exactly which labels to keep, so it overrides the aggregation around the selector.
-func (f *form) withFields(metrics *query.Catalogue, matchers []*labels.Matcher) *form {
+func (f *form) withFields(matchers []*labels.Matcher) *form {
 	if !spellsName(matchers) {
 		return f
 	}
@@ -99,7 +98,7 @@ func (f *form) withFields(metrics *query.Catalogue, matchers []*labels.Matcher) 
 		return f
 	}
 	wider := *f
-	wider.of, wider.fromFacts = new(*f.of), figures.SourceOf(metrics, f.of.Name, added, nil) == figures.Facts
+	wider.of, wider.fromFacts = new(*f.of), true
 	wider.of.Labels = slices.Concat(f.of.Labels, added)
 	return &wider
 }

@@ -27,6 +27,7 @@ type reader struct {
 	series    int             // left to build
 	samples   int             // left to build
 	skipped   int             // rows that could not be read
+	isLimited bool            // the last selection would have matched or kept apart series beyond max_series
 	alerts    Alerts          // nil: nothing is known of them
 	mask      *personal.Mask  // before matchers see labels; nil: nothing is hidden
 
@@ -130,7 +131,7 @@ func (in *scan) run(m *metric.Metric, p *metric.Part, under bool, from, to event
 	start, limit := metric.Range(m.Name, s.window.Name, from, to)
 	one := metricScan{scan: in, metric: m, part: p, under: under, cut: len(m.Name) + 1 + len(s.window.Name) + 1,
 		reader: m.NewReader(in.progress.Definitions), known: map[lettered]seen{}, spare: &table.Cell{}}
-	return in.src.Scan(start, limit, func(key string, value []byte) error {
+	err := in.src.Scan(start, limit, func(key string, value []byte) error {
 		if err := in.spend(in.ctx); err != nil {
 			return err
 		}
@@ -142,6 +143,37 @@ func (in *scan) run(m *metric.Metric, p *metric.Part, under bool, from, to event
 		query.Skip(in.src, key, err)
 		return nil
 	})
+	if err != nil || p == nil || !p.Distinct {
+		return err
+	}
+	return in.countDistinct(p, under)
+}
+
+// countDistinct turns the cells that a ratio's distinct part has just read into one number for each window.
+func (in *scan) countDistinct(p *metric.Part, under bool) error {
+	for _, x := range in.out {
+		merged := map[event.UnixMilli]*table.Cell{}
+		for i, r := range x.list {
+			if x.list[i].cell = nil; r.cell == nil {
+				continue
+			} else if merged[r.start] == nil {
+				merged[r.start] = r.cell
+			} else if err := p.Metric.Merge(merged[r.start], r.cell); err != nil {
+				return err
+			}
+		}
+		for start, c := range merged {
+			x.list = append(x.list, rowOfPart(start, p.Number(c), under))
+		}
+	}
+	return nil
+}
+
+func rowOfPart(start event.UnixMilli, amount int64, under bool) row {
+	if under {
+		return row{start: start, count: amount}
+	}
+	return row{start: start, sum: amount}
 }
 
 // metricScan is the rows of one metric being read.
@@ -187,7 +219,7 @@ func (in *metricScan) row(key string, value []byte) error {
 		if err := in.rowMemory.Add(labelSetBytes + 3*len(tail)); err != nil {
 			return err
 		}
-		if series, err = in.meet(in.metric, plain, reading); err != nil {
+		if series, err = in.meet(plain, reading); err != nil {
 			return err
 		}
 		in.known[lettered{strings.Clone(tail), reading}] = series
@@ -226,12 +258,31 @@ func (r *reader) spend(ctx context.Context) error {
 }
 
 // meet matches a combination of label values that was not seen before.
-func (in *scan) meet(m *metric.Metric, key string, reading *metric.Reading) (seen, error) {
+func (in *metricScan) meet(key string, reading *metric.Reading) (seen, error) {
 	k, err := metric.ParseKey(key)
 	if err != nil {
 		return seen{}, err
 	}
-	return in.match(reading.Values(nil, k.Labels), m.Labels)
+	values := reading.Values(nil, k.Labels)
+	in.isLimited = in.isLimited || slices.Contains(values, metric.Other) && in.mayBeIn(values)
+	return in.match(values, in.metric.Labels)
+}
+
+// mayBeIn reports whether a row has merged series that the selection would have matched or kept apart.
+func (in *metricScan) mayBeIn(values []string) bool {
+	s := in.selection
+	valueOf := func(name string) string { return values[slices.Index(in.metric.Labels, name)] }
+	isMerged := func(label int) bool { return valueOf(s.form.of.Labels[label]) == metric.Other }
+	found := slices.ContainsFunc(s.keep, isMerged) ||
+		in.part != nil && in.part.Label != "" && valueOf(in.part.Label) == metric.Other
+	for _, c := range s.match {
+		if name := s.form.of.Labels[c.label]; isMerged(c.label) {
+			found = found || !matchesAll(c.Matcher)
+		} else if !c.Matches(in.mask.Label(name, valueOf(name))) {
+			return false
+		}
+	}
+	return found
 }
 
 // add appends what a cell says to its series; kept tells that the cell is needed further.
@@ -244,11 +295,10 @@ func (in *scan) add(to seen, m *metric.Metric, p *metric.Part, under bool, at ev
 	}
 	r := row{start: at, count: c.Count, sum: c.Sum}
 	switch {
+	case p != nil && p.Distinct && p.Selects(to.labels):
+		r, kept = row{start: at, cell: c}, true
 	case p != nil:
-		r.sum, r.count = p.Amount(to.labels, c), 0
-		if under {
-			r.sum, r.count = 0, r.sum
-		}
+		r = rowOfPart(at, p.Amount(to.labels, c), under)
 	case in.selection.needsCells():
 		if in.selection.form.part == theTop {
 			for _, e := range c.GetTop() {

@@ -11,7 +11,6 @@ import (
 
 	"weir/topology/event"
 	"weir/topology/metric"
-	"weir/topology/metric/sketch"
 	"weir/topology/window"
 	"weir/views/query"
 )
@@ -60,10 +59,12 @@ func (r *reader) lines(ctx context.Context, s *selection, from, to event.UnixMil
 	}
 	span := r.span(s, from, to)
 	skipped := r.skipped
+	r.isLimited = false
 	series, first, err := r.readRows(ctx, s, span.read, span.end)
 	if err != nil {
 		return nil, told, err
 	}
+	told = append(told, r.warnOfEstimates(s, series)...)
 	series, leftOut, err := r.withSilent(ctx, s, &span, series)
 	if err != nil {
 		return nil, told, err
@@ -98,6 +99,20 @@ func (r *reader) lines(ctx context.Context, s *selection, from, to event.UnixMil
 			"be converted to major units", unknown, s.form.name))
 	}
 	return out, told, nil
+}
+
+// warnOfEstimates returns the warnings for series that were just read, if their rows have sketches or merged series.
+func (r *reader) warnOfEstimates(s *selection, series []*rows) (told notes) {
+	f := s.form
+	if len(series) > 0 && !f.fromFacts && f.of.IsEstimated() && f.part != theEvents && f.part != theSeconds {
+		told = append(told, "the values of "+f.name+" are estimates; GET /v1/metrics/"+f.of.Name+
+			" answers from the stored orders where it can")
+	}
+	if r.isLimited {
+		told = append(told, "partial result: "+f.name+" has more series than its max_series, so some are merged into "+
+			metric.Other)
+	}
+	return told
 }
 
 // countedSince is when the selection's window began to count; 0 = always.
@@ -256,7 +271,7 @@ func (r *reader) quantiles(s *selection, x *rows, span span) ([]line, error) {
 			}
 			continue
 		}
-		values, err := sketch.QuantilesAt(row.cell.GetQuantiles(), wanted...)
+		values, err := metric.QuantilesOf(row.cell, wanted...)
 		if err != nil {
 			return nil, err
 		}

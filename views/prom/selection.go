@@ -55,7 +55,7 @@ func (c *catalogue) resolve(matchers []*labels.Matcher, allWindows bool) (out []
 	named := false
 	for _, f := range c.named(matchers) {
 		named = true
-		wider := f.withFields(c.metrics, matchers)
+		wider := f.withFields(matchers)
 		rowsLackLabels := !f.fromFacts && wider != f
 		f = wider
 		s, note, err := f.selection(matchers)

@@ -195,7 +195,11 @@ func TestWhatCannotBeAddedUpIsMergedWithBy(t *testing.T) {
 		if text := strings.Join(got, " "); text != want {
 			t.Errorf("%s\n is %s\nnot %s", expr, text, want)
 		}
-		if unknown := strings.Contains(expr, "revenue"); unknown != (len(a.Warnings) == 1) {
+		warning := " are estimates"
+		if strings.Contains(expr, "revenue") {
+			warning = "isn't in ISO 4217"
+		}
+		if len(a.Warnings) != min(1, len(got)) || len(got) > 0 && !strings.Contains(a.Warnings[0], warning) {
 			t.Errorf("%s: warnings %q", expr, a.Warnings)
 		}
 	}

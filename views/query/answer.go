@@ -10,6 +10,7 @@ import (
 
 	"weir/topology/event"
 	"weir/topology/metric"
+	"weir/topology/window"
 )
 
 // Answer is the body of GET /v1/metrics/{name}.
@@ -24,9 +25,9 @@ type Answer struct {
 
 	Converted *Converted `json:"converted,omitempty" doc:"with convert: the base currency, and how many events had a rate"`
 
-	Source    string     `json:"source,omitempty" doc:"with source: what answered, stream or facts"`
+	Source    string     `json:"source,omitempty" doc:"what answered, stream or facts"`
 	KeptSince *time.Time `json:"kept_since,omitempty" doc:"if facts answered: older orders may have been deleted"`
-	Compared  *Compared  `json:"compared,omitempty" doc:"with source and compare: the earlier period"`
+	Compared  *Compared  `json:"compared,omitempty" doc:"with compare: the earlier period"`
 	Warnings  []string   `json:"warnings,omitempty" doc:"reasons why the values may be incomplete or inexact"`
 	Notes     []Caveat   `json:"notes,omitempty" doc:"one for each warning but meta.warning, in the same order"`
 
@@ -34,8 +35,13 @@ type Answer struct {
 	Unsplit bool `json:"-"`
 	// Begins is where a series without a start begins, because the windows before it aren't kept.
 	Begins event.UnixMilli `json:"-"`
-	// EarlierFrom is the start of the period that Run has compared with, even if it is empty. It is 0 if there is none.
-	EarlierFrom event.UnixMilli `json:"-"`
+	// IsRounded means that the range had to be moved to the bounds of stored windows.
+	IsRounded bool `json:"-"`
+}
+
+// HasEstimates reports whether any point has an estimate.
+func (a *Answer) HasEstimates() bool {
+	return slices.ContainsFunc(a.Series, func(s Series) bool { return slices.ContainsFunc(s.Points, Point.HasEstimate) })
 }
 
 // Caveat says what kind of warning an answer has, and how much it matters.
@@ -60,6 +66,7 @@ type Point struct {
 	Start     time.Time          `json:"start"`
 	End       time.Time          `json:"end"`
 	Value     any                `json:"value" doc:"a string for sums and money, which can exceed 2^53, and otherwise a number; null if a ratio's denominator is zero"`
+	Estimate  bool               `json:"estimate,omitempty" doc:"value, quantiles and top are estimates, because the stored orders couldn't answer"`
 	Count     int64              `json:"count" doc:"events counted"`
 	Final     bool               `json:"final" doc:"the watermark is past the window's end and grace period, so the value shouldn't change"`
 	Revised   int64              `json:"revised,omitempty" doc:"events that arrived after the window was final, but are included in the other figures"`
@@ -71,6 +78,20 @@ type Point struct {
 	Previous  *Previous          `json:"previous,omitempty" doc:"with compare: the matching point in the previous period, if there is one"`
 	Normal    *NormalRange       `json:"normal,omitempty" doc:"with normal: the point's normal range, in the unit of value; absent while weir is learning"`
 }
+
+// ZeroOf returns the value of a window without events, which is nil for ratios and quantiles.
+func ZeroOf(kind metric.Kind) any {
+	switch kind {
+	case metric.Sum:
+		return "0"
+	case metric.Count, metric.Distinct, metric.Top:
+		return int64(0)
+	}
+	return nil
+}
+
+// HasEstimate reports whether the point's value or that of its counterpart is an estimate.
+func (p Point) HasEstimate() bool { return p.Estimate || p.Previous != nil && p.Previous.Estimate }
 
 // NormalRange is the range in which about eight values in ten fall.
 type NormalRange struct {
@@ -95,11 +116,12 @@ type Meta struct {
 	LagRecords int64      `json:"lag_records" doc:"unread records that will affect this response: events, records derived from them, and table rows. Checked every 2 s"`
 	Partitions Partitions `json:"partitions"`
 	Missed     int64      `json:"missed_records,omitempty" doc:"records that were deleted by Kafka or skipped before weir read them, since the tables were created. Totals for those periods are too low; /v1/status lists the topics"`
-	Partial    bool       `json:"partial" doc:"some partitions aren't recovered yet, so their data is missing or dates from before the server restarted; or the table is being rebuilt or filled"`
+	Partial    bool       `json:"partial" doc:"some partitions aren't recovered yet, so their data is missing or dates from before the server restarted; or the table is being rebuilt or filled; or limited is set"`
+	Limited    bool       `json:"limited,omitempty" doc:"the answer is partial because the metric has reached its max_series, so waiting won't complete it"`
 	RebuiltAt  *time.Time `json:"rebuilt_at,omitempty" doc:"when the table was rebuilt; earlier data may be missing"`
 	Since      *time.Time `json:"counted_since,omitempty" doc:"when the metric or window started counting, if the range begins earlier; earlier values are missing or too low"`
 	Skipped    int        `json:"skipped_rows,omitempty" doc:"number of damaged rows omitted from this response; see the server log for their keys"`
-	Warning    string     `json:"warning,omitempty" doc:"why recent events are missing: weir is behind, has stopped processing, or can't reach Kafka"`
+	Warning    string     `json:"warning,omitempty" doc:"why events are missing: weir is behind, has stopped processing, can't reach Kafka, or has reached a limit"`
 	Loading    bool       `json:"loading,omitempty" doc:"its store is still being filled, so don't show its figures"`
 
 	AwaitingOrder int64 `json:"awaiting_order,omitempty" doc:"events without an order_id that aren't counted yet, because they wait for another event to link their payment or shipment to an order"`
@@ -125,6 +147,15 @@ func (p Progress) Meta() Meta {
 	m.AsOf, m.CaughtUpAt = Known(p.AsOf), Known(p.CaughtUpAt)
 	return m
 }
+
+// TooManySeries is the warning for an answer that is Limited.
+const TooManySeries = "The metric has more series than its max_series, so some are merged into (other)."
+
+// Limit notes that a filter or split has met the row of the series beyond max_series.
+func (m *Meta) Limit() { m.Partial, m.Limited, m.Warning = true, true, TooManySeries }
+
+// IsFilling reports whether the answer lacks data that is on its way.
+func (m Meta) IsFilling() bool { return m.Partial && !m.Limited }
 
 // Known is a time in UTC; nil for none.
 func Known(t time.Time) *time.Time {
@@ -187,13 +218,15 @@ func Run(q *Query, src Metrics, now time.Time) (*Answer, error) {
 		if earlier, counterpart, err = q.before(plan, progress, now); err != nil {
 			return nil, err
 		}
-		a.EarlierFrom = earlier.From
 	}
 	var kept []string
 	if a.Series, kept, err = q.read(src, plan, nil, a); err != nil || !q.Compare {
 		return a, err
 	}
 	before, _, err := q.read(src, earlier, kept, a)
+	if w, ok := q.def.window(q.Window); ok && w.Kind == window.Hopping {
+		a.Series = q.withFallen(a.Series, before, earlier)
+	}
 	compare(a.Series, before, q.By, counterpart, q.Window == WindowAll)
 	return a, err
 }
@@ -212,6 +245,9 @@ func (q *Query) read(src Metrics, plan Plan, only []string, a *Answer) (series [
 	defer t.memory.Release()
 	a.Meta.Skipped += t.skipped
 	a.Unsplit, a.Begins = a.Unsplit || t.unsplit, max(a.Begins, q.begins(t.plan))
+	if a.IsRounded = a.IsRounded || plan.isRounded; t.isLimited {
+		a.Meta.Limit()
+	}
 	if q.converts {
 		a.Converted = t.coverage.addTo(a.Converted, q.exchange.Base)
 	}
@@ -296,8 +332,10 @@ func Exponent(code string) *int {
 	return &n
 }
 
-func (q *Query) point(g *group, start, end, watermark event.UnixMilli) (Point, error) {
-	p := Point{Start: start.Time().In(q.shown()), End: end.Time().In(q.shown()), Final: watermark != 0 && end.Add(q.Def.Grace) <= watermark}
+func (q *Query) point(g *group, start, end event.UnixMilli, plan *Plan) (Point, error) {
+	p := Point{Start: start.Time().In(q.shown()), End: end.Time().In(q.shown()),
+		Final:    plan.Watermark != 0 && end.Add(q.Def.Grace) <= plan.Watermark,
+		Estimate: plan.isRounded || q.Def.IsEstimated()}
 	g, err := q.inBase(g)
 	if err != nil {
 		return p, err
@@ -328,10 +366,7 @@ func (q *Query) shown() *time.Location {
 func (q *Query) ratio(p *Point, g *group) {
 	var over, under, weight int64
 	for i, c := range g.cells {
-		v := c.GetCount()
-		if q.terms[i].sum {
-			v = c.GetSum()
-		}
+		v := q.terms[i].part.Number(c)
 		if q.terms[i].under {
 			under += v
 			weight += c.GetCount()

@@ -8,7 +8,6 @@ import (
 
 	"weir/topology/event"
 	"weir/topology/metric"
-	"weir/topology/metric/sketch"
 	"weir/topology/table"
 	"weir/topology/window"
 )
@@ -46,7 +45,7 @@ func (q *Query) fillQuantiles(p *Point, c *table.Cell) error {
 	if c.GetCount() == 0 {
 		return nil
 	}
-	values, err := sketch.QuantilesAt(c.GetQuantiles(), q.Quantiles...)
+	values, err := metric.QuantilesOf(c, q.Quantiles...)
 	if err != nil || values == nil {
 		return err
 	}

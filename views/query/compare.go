@@ -1,7 +1,9 @@
 package query
 
 import (
+	"maps"
 	"math/big"
+	"slices"
 	"strings"
 	"time"
 
@@ -14,12 +16,13 @@ const comparePrevious = "previous"
 
 // Previous is a point's counterpart in the period before.
 type Previous struct {
-	Start  time.Time `json:"start"`
-	End    time.Time `json:"end"`
-	Value  any       `json:"value" doc:"same format as the point's value"`
-	Count  int64     `json:"count"`
-	Delta  any       `json:"delta" doc:"the point's value minus this one; null if either is null"`
-	Change *float64  `json:"change" doc:"delta as a fraction of this value; null if this value is zero or null"`
+	Start    time.Time `json:"start"`
+	End      time.Time `json:"end"`
+	Value    any       `json:"value" doc:"same format as the point's value"`
+	Estimate bool      `json:"estimate,omitempty" doc:"value is an estimate, and so are delta and change"`
+	Count    int64     `json:"count"`
+	Delta    any       `json:"delta" doc:"the point's value minus this one; null if either is null"`
+	Change   *float64  `json:"change" doc:"delta as a fraction of this value; null if this value is zero or null"`
 }
 
 // Compared is the period that an answer is compared with.
@@ -129,6 +132,27 @@ func (q *Query) allKept(segments []Segment, watermark event.UnixMilli) error {
 	return nil
 }
 
+// withFallen adds a point without events for each stored window that has begun, and has events only in the earlier
+// period. Comparisons by the calendar do that themselves, but can't pair windows that overlap.
+func (q *Query) withFallen(series, before []Series, earlier Plan) []Series {
+	length := earlier.To.Time().Sub(earlier.From.Time())
+	for _, was := range before {
+		i := slices.IndexFunc(series, func(s Series) bool { return maps.Equal(s.Labels, was.Labels) })
+		if i < 0 {
+			i, series = len(series), append(series, Series{Labels: was.Labels, Exponent: was.Exponent})
+		}
+		for _, p := range was.Points {
+			zero := Point{Start: p.Start.Add(length), End: p.End.Add(length), Value: ZeroOf(q.Def.Kind)}
+			zero.Final = !zero.End.Add(q.Def.Grace).After(earlier.Watermark.Time())
+			at, found := slices.BinarySearchFunc(series[i].Points, zero, func(a, b Point) int { return a.Start.Compare(b.Start) })
+			if !found && !zero.Start.After(earlier.Watermark.Time()) {
+				series[i].Points = slices.Insert(series[i].Points, at, zero)
+			}
+		}
+	}
+	return slices.DeleteFunc(series, func(s Series) bool { return len(s.Points) == 0 })
+}
+
 // compare gives each point its counterpart among the earlier series.
 func compare(series, earlier []Series, by []string, counterpart func(Point) time.Time, all bool) {
 	type place struct {
@@ -165,7 +189,8 @@ func compare(series, earlier []Series, by []string, counterpart func(Point) time
 
 // CompareWith sets the point's counterpart in an earlier period, and the difference between them.
 func (p *Point) CompareWith(earlier Point) {
-	p.Previous = &Previous{Start: earlier.Start, End: earlier.End, Value: earlier.Value, Count: earlier.Count}
+	p.Previous = &Previous{Start: earlier.Start, End: earlier.End, Value: earlier.Value, Count: earlier.Count,
+		Estimate: earlier.Estimate}
 	p.Previous.Delta, p.Previous.Change = difference(p.Value, earlier.Value)
 }
 

@@ -19,6 +19,16 @@ type Converted struct {
 	Count    int64    `json:"count" doc:"events included; for a ratio, those of its denominator"`
 	Of       int64    `json:"of" doc:"events in the range, including those without an exchange rate"`
 	Missing  []string `json:"missing" doc:"currencies that are left out on some or all days, because they have no rate"`
+
+	Totals []CurrencyTotal `json:"totals,omitempty" doc:"with window=all and no by: each missing currency's own total"`
+}
+
+// CurrencyTotal is a figure's value for the money in one currency.
+type CurrencyTotal struct {
+	Currency string `json:"currency"`
+	Exponent *int   `json:"exponent,omitempty"`
+	Value    any    `json:"value" doc:"same format as a point's value"`
+	Estimate bool   `json:"estimate,omitempty"`
 }
 
 func (q *Query) parseConvert(text string) error {

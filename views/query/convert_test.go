@@ -58,7 +58,12 @@ func TestConvert(t *testing.T) {
 				got += fmt.Sprintf("%s%s=%v ", s.Labels["country"], s.Labels["currency"], p.Value)
 			}
 		}
-		if got += fmt.Sprint(a.Converted); got != c.want {
+		if x := a.Converted; x != nil {
+			got += fmt.Sprintf("&{%s %d %d %v}", x.Currency, x.Count, x.Of, x.Missing)
+		} else {
+			got += "<nil>"
+		}
+		if got != c.want {
 			t.Errorf("%s?%s in %q: got %s, want %s", c.metric, c.params, c.shop.Currency, got, c.want)
 		}
 	}

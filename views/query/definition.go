@@ -60,8 +60,8 @@ func define(set *metric.Set) *definitions {
 				d.money = d.money || p.Sum && p.Metric.Unit == metric.Money
 			}
 		}
-		for _, w := range m.Windows { // each a whole number of the one before, so that longer ranges are sums of them
-			if n := len(d.tiles); w.Kind == window.Tumbling && (n == 0 || w.Size%d.tiles[n-1].Size == 0) {
+		for _, w := range m.Addable() { // each a whole number of the one before, so that longer ranges are sums of them
+			if n := len(d.tiles); n == 0 || w.Size%d.tiles[n-1].Size == 0 {
 				d.tiles = append(d.tiles, w)
 			}
 		}
@@ -86,7 +86,17 @@ func (c *Catalogue) Names() []string { return c.load().names }
 type definition struct {
 	*metric.Metric
 	money bool            // values come from money, so rows of different currencies must not meet
-	tiles []metric.Window // tumbling windows that tile the time line, finest first
+	tiles []metric.Window // windows that tile the time line, finest first
+}
+
+// StoredWindow returns a metric's window by any spelling of its durations, such as 60m:1m for 1h:1m.
+func StoredWindow(m *metric.Metric, text string) (metric.Window, bool) {
+	asked, err := window.Parse(text)
+	i := slices.IndexFunc(m.Windows, func(w metric.Window) bool { return w.Window == asked })
+	if err != nil || i < 0 {
+		return metric.Window{}, false
+	}
+	return m.Windows[i], true
 }
 
 func (d *definition) window(name string) (metric.Window, bool) {

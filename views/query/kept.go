@@ -164,7 +164,8 @@ func (k *Kept) keep(p *piece, t *Table, history *metric.History, now time.Time) 
 		return
 	}
 	p.table = &Table{plan: Plan{Watermark: t.plan.Watermark}, buckets: t.buckets, groups: t.groups, rowsRead: t.rowsRead,
-		bytes: t.bytes, unsplit: t.unsplit, uncut: t.uncut, coverage: t.coverage} // no query: it may name a customer
+		bytes: t.bytes, unsplit: t.unsplit, isLimited: t.isLimited, uncut: t.uncut,
+		coverage: t.coverage} // no query: it may name a customer
 	p.history, p.expiresAt, p.bytes, k.bytes = history, t.expiresAt, bytes, k.bytes+bytes
 }
 
@@ -293,6 +294,7 @@ func (t *Table) include(piece *Table) error {
 	t.groups, t.rowsRead, t.skipped = t.groups+piece.groups, t.rowsRead+piece.rowsRead, t.skipped+piece.skipped
 	t.coverage.count, t.coverage.of = t.coverage.count+piece.coverage.count, t.coverage.of+piece.coverage.of
 	maps.Copy(t.coverage.missing, piece.coverage.missing)
+	t.isLimited = t.isLimited || piece.isLimited
 	if t.unsplit = t.unsplit || piece.unsplit; piece.uncut.To > t.uncut.To {
 		t.uncut = piece.uncut
 	}
@@ -302,6 +304,7 @@ func (t *Table) include(piece *Table) error {
 // shape hashes how a query selects, groups and converts rows. Queries that differ only in their range share pieces.
 func (q *Query) shape() [sha256.Size]byte {
 	text := strconv.AppendBool(make([]byte, 0, 256), q.converts)
+	text = strconv.AppendBool(text, q.merges() && q.def.tiles[0].Kind == window.Hopping) // it then skips rows
 	text = append(text, q.exchange.Base...)
 	for _, t := range q.terms {
 		text = append(append(text, '\n'), t.def.Name...)

@@ -1,6 +1,7 @@
 package query
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/url"
@@ -123,18 +124,18 @@ func once(name string, parse func(text string) error) func(url.Values) error {
 }
 
 func (q *Query) parseWindow(w string) error {
-	switch {
-	case w == "":
-		w = q.Def.Windows[0].Name
+	switch w = cmp.Or(w, q.Def.Windows[0].Name); {
 	case w == WindowAll, q.calendar(w):
 		if len(q.def.tiles) == 0 {
 			return wrong("window", "the windows of %s overlap, so they cannot be merged; use %s", q.Def.Name, strings.Join(q.def.windowNames(), ", "))
 		}
 	default:
-		if _, ok := q.def.window(w); !ok {
+		stored, ok := StoredWindow(q.Def, w)
+		if !ok {
 			return wrong("window", "%s has no %q window; use %s, %s or a calendar window: %s", q.Def.Name, w,
 				strings.Join(q.def.windowNames(), ", "), WindowAll, unitNames())
 		}
+		w = stored.Name
 	}
 	q.Window = w
 	return nil

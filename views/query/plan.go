@@ -26,7 +26,11 @@ type Plan struct {
 	Segments  []Segment
 	Spans     []Span    // the windows of the calendar that the segments are put together to; nil: none were asked for
 	cuts      []Segment // parts of single windows, which are read from their subtotals
+	isRounded bool      // see Answer.IsRounded
 }
+
+// IsRounded reports whether the range has a bound within one of the metric's finest windows.
+func (p Plan) IsRounded() bool { return p.isRounded }
 
 // Plan resolves the range against the watermark and the clock. Errors are *ParamError: a range that is no longer kept.
 func (q *Query) Plan(p Progress, now time.Time) (Plan, error) {
@@ -51,6 +55,7 @@ func (q *Query) Plan(p Progress, now time.Time) (Plan, error) {
 		return plan, err
 	}
 	if q.Window == WindowAll {
+		plan.isRounded = q.splitsWindow(q.from, plan.From) || q.splitsWindow(q.to, plan.To)
 		if q.from.mayRound(plan.From) {
 			plan.From = window.Floor(plan.From, q.finestKept(plan.From, p.Watermark).Size)
 		}
@@ -72,6 +77,14 @@ func (q *Query) Plan(p Progress, now time.Time) (Plan, error) {
 		}
 	}
 	return plan, q.allKept(plan.Segments, p.Watermark)
+}
+
+// splitsWindow reports whether a resolved bound lies within one of the finest windows. A relative bound has always
+// meant its whole minute.
+func (q *Query) splitsWindow(bound instant, at event.UnixMilli) bool {
+	finest := q.def.tiles[0].Size
+	return bound.kind != 0 && at != endOfTime && window.Floor(at, finest) != at &&
+		(!bound.relative() || finest > time.Minute)
 }
 
 func (i instant) resolve(watermark event.UnixMilli, now time.Time) event.UnixMilli {

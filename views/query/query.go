@@ -39,9 +39,9 @@ type term struct {
 	def   *metric.Metric
 	by    []int // positions in the metric's labels of the query's labels
 	conds []condition
-	under bool // of a ratio: the divisor
-	sum   bool // of a ratio: sum instead of count
-	again bool // of a ratio: another term has all of its events too
+	part  metric.Part // of a ratio
+	under bool        // of a ratio: the divisor
+	again bool        // of a ratio: another term has all of its events too
 }
 
 // condition holds where the label at a position is one of the values (as they stand in keys).
@@ -71,7 +71,7 @@ func (q *Query) bind(where map[string][]string) error {
 			same := other.Label == p.Label && other.Value == p.Value
 			t.again = t.again || other.Metric == p.Metric && (same && n < i || !same && other.Label == "")
 		}
-		t.under, t.sum = i >= len(q.Def.Derived.Over), p.Sum
+		t.under, t.part = i >= len(q.Def.Derived.Over), p
 		if p.Label != "" {
 			t.conds = append(t.conds, condition{slices.Index(t.def.Labels, p.Label), map[string]struct{}{escapeLabel(p.Value): {}}})
 		}

@@ -3,6 +3,7 @@ package query_test
 import (
 	"encoding/json"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"net/url"
 	"slices"
@@ -269,7 +270,7 @@ func TestSketchesMergeOverRegionsAndTime(t *testing.T) {
 		slices.Sort(took)
 		p := ask(t, db, "time_to_ship", params).Series[0].Points[0]
 		for _, q := range []float64{0, 0.5, 0.95, 1} {
-			exact := float64(took[int(q*float64(len(took)-1))])
+			exact := float64(took[max(0, int(math.Ceil(q*float64(len(took))-1e-9))-1)])
 			if got := p.Quantiles[fmt.Sprint(q)]; got < exact*0.99-1 || got > exact*1.01+1 {
 				t.Errorf("region %q: quantile %v is %v, exactly %v", region, q, got, exact)
 			}
@@ -319,8 +320,8 @@ func TestHoppingWindowsOverlap(t *testing.T) {
 	if len(points) != 2 || points[0].Value != int64(2) || points[1].End.Sub(points[1].Start) != 5*time.Minute {
 		t.Errorf("%+v", points)
 	}
-	if _, err := run(db, "attempts", "window=all"); err == nil {
-		t.Error("overlapping windows were merged")
+	if total := ask(t, db, "attempts", "window=all").Series[0].Points[0]; total.Value != int64(1) {
+		t.Errorf("only the window from noon overlaps no other, but the total is %+v", total)
 	}
 }
 

@@ -53,7 +53,7 @@ func (t *Table) rows(prefix string, groups map[string]*group, start, end event.U
 		if err != nil {
 			return nil, err
 		}
-		p, err := t.q.point(groups[label], start, end, t.plan.Watermark)
+		p, err := t.q.point(groups[label], start, end, &t.plan)
 		if err != nil {
 			return nil, err
 		}

@@ -19,17 +19,18 @@ const startLayout = "2006-01-02T15:04:05Z"
 // Table is the working set of one query: the rows it read, merged to the labels asked for, by window start. It can be kept
 // current: Reload reads single starts again, Move follows a range that moves.
 type Table struct {
-	q        *Query
-	src      Metrics
-	plan     Plan
-	buckets  map[Bucket]map[string]*group // the inner key: label values in the order of q.By, encoded as in row keys
-	groups   int
-	maxRows  int
-	skipped  int     // rows that cannot be read
-	unsplit  bool    // see Answer.Unsplit
-	uncut    Segment // the latest of the plan's cuts for which a row had no subtotals
-	coverage coverage
-	kept     map[string]string // see keep
+	q         *Query
+	src       Metrics
+	plan      Plan
+	buckets   map[Bucket]map[string]*group // the inner key: label values in the order of q.By, encoded as in row keys
+	groups    int
+	maxRows   int
+	skipped   int     // rows that cannot be read
+	unsplit   bool    // see Answer.Unsplit
+	isLimited bool    // see Meta.Limited
+	uncut     Segment // the latest of the plan's cuts for which a row had no subtotals
+	coverage  coverage
+	kept      map[string]string // see keep
 
 	bytes  int
 	memory *fair.Tally // see ChargedTo
@@ -121,6 +122,15 @@ func (t *Table) keep(text string) string {
 
 // Plan is what the table covers now.
 func (t *Table) Plan() Plan { return t.plan }
+
+// IsLimited is like Meta.Limited, for all rows that the table has ever read.
+func (t *Table) IsLimited() bool { return t.isLimited }
+
+// IsExact reports whether the rows have all that the query asks for, so that the stored orders would say the same.
+func (t *Table) IsExact(now time.Time) bool {
+	return !t.isLimited && !t.unsplit && !t.plan.isRounded && !t.q.Def.IsEstimated() &&
+		t.q.CountedSince(t.plan, t.src.Progress(), now) == 0
+}
 
 // Move makes the table cover another plan of the same query: what fell out is dropped, what came in is read. The buckets that
 // went or came are told.
@@ -257,7 +267,8 @@ func (in *scan) row(key string, value []byte) error {
 			in.table.expiresAt = min(in.table.expiresAt, expiresAt)
 		}
 	}
-	if in.expired {
+	overlaps := in.window.Kind == window.Hopping && window.Floor(in.lastStart, in.window.Size) != in.lastStart
+	if in.expired || overlaps && in.table.q.merges() {
 		return nil
 	}
 	in.tokens = splitLabels(in.tokens[:0], labels)
@@ -268,6 +279,7 @@ func (in *scan) row(key string, value []byte) error {
 	in.table.unsplit = in.table.unsplit || slices.ContainsFunc(in.term.by, reading.Lacks) ||
 		slices.ContainsFunc(in.term.conds, func(c condition) bool { return reading.Lacks(c.label) })
 	in.values = reading.Values(in.values[:0], in.tokens)
+	in.table.isLimited = in.table.isLimited || in.term.mayBeIn(in.values)
 	if !in.term.matches(in.values) {
 		return nil
 	}
@@ -359,6 +371,23 @@ func (t *term) matches(tokens []string) bool {
 		}
 	}
 	return true
+}
+
+// otherToken is how keys write the labels of the series beyond max_series.
+var otherToken = escapeLabel(metric.Other)
+
+// mayBeIn reports whether a row has merged series that the term would have selected or kept apart.
+func (t *term) mayBeIn(tokens []string) bool {
+	isMerged := slices.ContainsFunc(t.by, func(label int) bool { return tokens[label] == otherToken })
+	for _, c := range t.conds {
+		if _, matches := c.values[tokens[c.label]]; matches {
+			continue
+		} else if tokens[c.label] != otherToken {
+			return false
+		}
+		isMerged = true
+	}
+	return isMerged
 }
 
 func (t *term) project(out []byte, tokens []string) []byte {

@@ -2,6 +2,7 @@ package route
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"math"
 	"net/http"
@@ -116,7 +117,7 @@ func (s *Server) noteAnswer(ctx huma.Context, status string, v any) (any, error)
 		if f := body.FieldByName("Meta"); f.IsValid() && f.CanInterface() {
 			if m, ok := f.Interface().(query.Meta); ok {
 				asked := ctx.URL()
-				m.Warning, m.Loading = s.doubt(m, asked.Query()), a.isLoading(m)
+				m.Warning, m.Loading = cmp.Or(s.doubt(m, asked.Query()), m.Warning), a.isLoading(m)
 				if m.Partial = m.Partial || m.Loading; m != f.Interface() {
 					body = withMeta(body, m)
 					encoded = body.Addr().Interface()

@@ -83,7 +83,7 @@ type ListedOrder struct {
 type orderListInput struct {
 	From   string   `query:"from" maxLength:"64" doc:"RFC 3339, a date, now-1h or wall-1h. It applies to the order's creation or, with metric, to the metric's events" example:"now-1h"`
 	To     string   `query:"to" maxLength:"64" doc:"same formats as from; exclusive"`
-	Zone   string   `query:"tz" maxLength:"64" doc:"IANA time zone for dates and now/1d in from and to; default UTC" example:"Europe/Madrid"`
+	Zone   string   `query:"tz" maxLength:"64" doc:"IANA time zone for dates and now/1d in from and to; defaults to the shop's" example:"Europe/Madrid"`
 	State  []string `query:"state,explode" maxItems:"10" doc:"created, paid, unpaid, unshipped, dispatched, delivered, cancelled, refunded, disputed, deleted, or outstanding (not yet shipped, cancelled, refunded or disputed). A delivered order is still paid. Repeat it to require several"`
 	Where  []string `query:"where,explode" doc:"label:value filter, as in metric queries; any label or custom field works" example:"country:DE"`
 	Metric string   `query:"metric" maxLength:"128" doc:"lists the orders whose events this metric counted"`
@@ -165,13 +165,9 @@ func (s *Routes) listOrders(ctx context.Context, in *orderListInput) (*orderList
 	return &orderListOutput{out}, nil
 }
 
-// zoneOf names the time zone of a list's dates. By default, it is that of the query whose orders it shows: the shop's
-// for a table of facts, and otherwise UTC.
+// zoneOf names the time zone of a list's dates, which is the shop's by default, as for the query whose orders it shows.
 func (s *Routes) zoneOf(in *orderListInput) string {
-	if in.Source == figures.Facts && in.Metric == "" {
-		return cmp.Or(in.Zone, s.Catalogue.CurrentShop().Location().String())
-	}
-	return cmp.Or(in.Zone, "UTC")
+	return cmp.Or(in.Zone, s.Catalogue.CurrentShop().Location().String())
 }
 
 // listFromRows lists orders that are still in the orders table.
@@ -317,7 +313,7 @@ func orderSearch(ctx context.Context, text string) (partOfID, customer string) {
 }
 
 func (s *Routes) setCreationRange(q *orderlist.Query, in *orderListInput, watermark event.UnixMilli) error {
-	zone, err := query.ParseZone(in.Zone)
+	zone, err := query.ParseZone(s.zoneOf(in))
 	if err != nil {
 		return &query.ParamError{Param: "tz", Detail: err.Error(), Status: http.StatusUnprocessableEntity}
 	}
@@ -338,7 +334,7 @@ func (s *Routes) setCreationRange(q *orderlist.Query, in *orderListInput, waterm
 
 // setMetricRange rounds the range to the metric's windows, as a query for the metric's total does.
 func (s *Routes) setMetricRange(q *orderlist.Query, in *orderListInput) error {
-	params := url.Values{"window": {query.WindowAll}, "from": {in.From}, "to": {in.To}, "tz": {in.Zone}}
+	params := url.Values{"window": {query.WindowAll}, "from": {in.From}, "to": {in.To}, "tz": {s.zoneOf(in)}}
 	total, err := s.Catalogue.Parse(in.Metric, params)
 	if p, ok := query.IsParam(err); ok && p.Param == "window" { // its windows overlap
 		params.Del("window")
@@ -348,6 +344,9 @@ func (s *Routes) setMetricRange(q *orderlist.Query, in *orderListInput) error {
 		return err
 	}
 	plan, _ := total.Plan(s.Metrics.Progress(), s.Now()) // orders may be kept longer than the windows that it needs
+	if plan.IsRounded() && s.Questions.Facts != nil {    // the facts answer for exactly that range
+		return s.setCreationRange(q, in, figures.Now(s.Metrics.Progress()))
+	}
 	step := max(q.Metric.Windows[0].Advance, time.Second)
 	if in.From != "" {
 		q.From = window.Floor(plan.From, step)

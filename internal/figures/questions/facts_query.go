@@ -58,6 +58,7 @@ type FactRow struct {
 	Start    *time.Time        `json:"start,omitempty" doc:"of the window"`
 	Labels   map[string]string `json:"labels" doc:"written as conditions take them, with (none) for unknown"`
 	Values   map[string]any    `json:"values" doc:"money is a string of minor units, a time is RFC 3339, a duration is seconds, and unknown is null"`
+	Estimate bool              `json:"estimate,omitempty" doc:"its quantiles are estimates, because the exact ones need too much memory"`
 	Currency string            `json:"currency,omitempty" doc:"of the row's money"`
 	Exponent *int              `json:"exponent,omitempty" doc:"decimal places of the currency"`
 }
@@ -162,7 +163,7 @@ func factColumns(schema *facts.Schema, q *facts.Query, result *facts.Result) (co
 
 func factRow(q *facts.Query, result *facts.Result, g facts.Group) FactRow {
 	row := FactRow{Labels: make(map[string]string, len(g.Labels)), Values: make(map[string]any, len(g.Values))}
-	if q.Window != "" {
+	if row.Estimate = result.Approximate; q.Window != "" {
 		row.Start = new(time.UnixMilli(g.Start).In(q.Zone))
 	}
 	for i, name := range result.By {
@@ -202,6 +203,10 @@ func (f FactRows) table() *route.Table {
 	if hasMoney {
 		names = append(names, "exponent")
 	}
+	hasEstimates := slices.ContainsFunc(f.Rows, func(r FactRow) bool { return r.Estimate })
+	if hasEstimates {
+		names = append(names, "estimate")
+	}
 	return route.List("", names, f.Rows, func(r *FactRow) (cells []any) {
 		for _, c := range f.Columns {
 			cells = append(cells, r.cell(c))
@@ -211,6 +216,9 @@ func (f FactRows) table() *route.Table {
 		}
 		if hasMoney {
 			cells = append(cells, route.Decimals{Exponent: r.Exponent})
+		}
+		if hasEstimates {
+			cells = append(cells, r.Estimate)
 		}
 		return cells
 	})

@@ -16,14 +16,17 @@ import (
 	"weir/views/route"
 )
 
-// queryFigure answers a metric query that names a source, or that compares with the year before.
+// queryFigure answers a metric query. Errors are problems.
 func (s *Routes) queryFigure(ctx context.Context, in *metricInput) (*metricOutput, error) {
 	where, err := s.factConditions(ctx, in.Where)
 	if err = cmp.Or(err, s.MayQuery(ctx, s.Catalogue.Get(in.Name)), in.Check(s.Metrics.Progress(),
 		s.Now())); err != nil {
 		return nil, err
 	}
-	req := figures.Request{Name: in.Name, Source: cmp.Or(in.Source, figures.Stream), Params: in.params(), Where: where}
+	req := figures.Request{Name: in.Name, Source: in.Source, Params: in.params(), Where: where}
+	if s.Facts == nil {
+		req.Source = cmp.Or(req.Source, figures.Stream)
+	}
 	if in.Normal && s.Ranges != nil {
 		req.Annotate = func(q *query.Query, params url.Values, a *query.Answer) (*query.Answer, error) {
 			return s.Ranges.Annotate(s.metrics(ctx), q, params, a, s.Now())
@@ -38,29 +41,8 @@ func (s *Routes) queryFigure(ctx context.Context, in *metricInput) (*metricOutpu
 	if req.Annotate != nil && answer.Source == figures.Facts {
 		answer = sources.WithNormal(ctx, s.Ranges, req, answer)
 	}
-	return &metricOutput{answer}, in.CheckComplete(answer.Meta.Partial)
-}
-
-// exactTopsWithin limits how much longer a top list may take because it is made exact.
-const exactTopsWithin = 4 * time.Second
-
-// withExactTops makes the stream's top lists exact if the facts can. Otherwise the estimates and their error bounds are
-// still a valid answer.
-func (s *Routes) withExactTops(ctx context.Context, in *metricInput, estimate *query.Answer) *query.Answer {
-	ctx, cancel := context.WithTimeout(ctx, exactTopsWithin)
-	defer cancel()
-	where, err := s.factConditions(ctx, in.Where)
-	if err != nil {
-		return estimate
-	}
-	req := figures.Request{Name: in.Name, Params: in.params(), Where: where}
-	sources, release := s.figureSources(ctx, req)
-	defer release()
-	answer, err := sources.ExactTops(ctx, req, estimate)
-	if err != nil {
-		s.Logger.Debug("top list not completed from the facts", "metric", in.Name, "error", err)
-	}
-	return answer
+	answer.Zone = cmp.Or(answer.Zone, in.Zone)
+	return &metricOutput{answer}, in.CheckComplete(answer.Meta.IsFilling())
 }
 
 // figureSources returns the sources for one request, and the function that releases them. They open the facts only if

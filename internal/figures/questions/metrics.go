@@ -87,7 +87,7 @@ func (s *Routes) routes(r route.Router) {
 type metricInput struct {
 	Name      string   `path:"name" maxLength:"128" pattern:"^[a-z][a-z0-9_]*$" doc:"metric name" example:"revenue"`
 	Window    string   `query:"window" maxLength:"32" doc:"a stored window such as 1m, 1h or 1d. Use 'all' to get one point for the whole range. The calendar windows 15m, hour, day, week (from Monday), month, quarter and year use the 'tz' parameter. Defaults to the finest stored window" example:"1m"`
-	Zone      string   `query:"tz" maxLength:"64" doc:"IANA time zone for dates, for now/1d, and for the start of day, week, month, quarter, year and 1d windows; default UTC. Counts and sums go back as far as hourly windows are retained, and in the shop's own zone as far as daily windows" example:"Europe/Madrid"`
+	Zone      string   `query:"tz" maxLength:"64" doc:"IANA time zone for dates, for now/1d, and for the start of day, week, month, quarter, year and 1d windows; defaults to the shop's" example:"Europe/Madrid"`
 	From      string   `query:"from" doc:"RFC 3339, a date, now-1h (now is the metric's watermark, so ranges follow the data) or wall-1h (the server's clock); now-6d/1d rounds down to a whole day in tz" example:"now-1h"`
 	To        string   `query:"to" doc:"same formats as from; by default the range has no end"`
 	By        []string `query:"by,explode" doc:"comma-separated labels to group by" example:"region"`
@@ -95,7 +95,7 @@ type metricInput struct {
 	Quantiles string   `query:"quantiles" doc:"for quantiles metrics: comma-separated numbers from 0 to 1" example:"0.5,0.95"`
 	Top       string   `query:"top" doc:"for top metrics: the number of entries, 1 to 100. For other metrics: how many of the largest series to return; the rest are merged into (other)"`
 	Compare   string   `query:"compare" doc:"adds an earlier period's points: previous, week, year, or its first date"`
-	Source    string   `query:"source" enum:"auto,facts,stream" doc:"facts answers from the stored orders: any figure and field in GET /v1/facts, any window, and top up to 1000. auto uses the stream if that is exact, and otherwise the facts. Without a source, the facts answer only what the stream refuses, such as a figure, field or range that it lacks. With a source, comparisons follow the calendar and include points that fell to zero"`
+	Source    string   `query:"source" enum:"auto,facts,stream" doc:"facts answers from the stored orders: any figure and field in GET /v1/facts, any window, and top up to 1000. auto, the default, uses the stream if that is exact, and otherwise the facts"`
 	Convert   bool     `query:"convert" doc:"adds up money of all currencies in the base currency, at each day's rate. Money without a rate is left out, and 'converted' says how much. Has no effect on other metrics"`
 	Normal    bool     `query:"normal" doc:"adds its normal range to each point, and adds the windows and series without events, including those after the watermark. Has no effect until there are 14 days of history"`
 	route.Formats
@@ -140,77 +140,37 @@ func (s *Routes) queryMetric(ctx context.Context, in *metricInput) (*metricOutpu
 		return nil, s.Problem(err)
 	}
 
-	own := *out.Body // the answer may be shared
-	own.Zone = cmp.Or(own.Zone, in.Zone, "UTC")
-	if len(own.Warnings) > 0 {
-		own.Notes = figures.Notes(own.Warnings, own.Notes)
+	if a := out.Body; len(a.Warnings) > 0 {
+		a.Notes = figures.Notes(a.Warnings, a.Notes)
 	}
-	return &metricOutput{&own}, nil
+	return out, nil
 }
 
-// answerMetric chooses the source. A request that names none goes to the stream, and to the facts if that refuses it.
+// inUTC is the warning for an answer that isn't in the shop's time zone, although its request names no other.
+const inUTC = "These dates and windows are in UTC, because weir can't count that far back in the shop's time zone."
+
+// answerMetric answers in the shop's time zone, unless the request names one. If only the metric's UTC days are left
+// for the range, those are better than no answer.
 func (s *Routes) answerMetric(ctx context.Context, in *metricInput) (*metricOutput, error) {
-	if in.Source != "" {
-		return s.queryFigure(ctx, in)
-	}
-	out, refusal := s.queryStream(ctx, in)
-	if s.Facts == nil || !isRefusal(refusal) {
+	zoned := *in
+	zoned.Zone = cmp.Or(in.Zone, s.Catalogue.CurrentShop().Location().String())
+	out, refusal := s.queryFigure(ctx, &zoned)
+	if in.Zone != "" || zoned.Zone == "UTC" || !isRefusal(refusal) {
 		return out, refusal
 	}
-	out, err := s.queryFigure(ctx, in.withAuto())
-	if isRefusal(err) && figures.SourceOf(s.Catalogue, in.Name, in.By, in.Where) == figures.Stream {
-		return nil, refusal // it describes the metric that the request is about
+	zoned.Zone = "UTC"
+	out, err := s.queryFigure(ctx, &zoned)
+	if err != nil {
+		return nil, refusal
 	}
-	return out, err
+	out.Body.Warnings = append(slices.Clip(out.Body.Warnings), inUTC)
+	return out, nil
 }
 
 // isRefusal reports whether a problem is about a request's name or parameters.
 func isRefusal(err error) bool {
 	p, ok := errors.AsType[huma.StatusError](err)
 	return ok && (p.GetStatus() == http.StatusNotFound || p.GetStatus() == http.StatusUnprocessableEntity)
-}
-
-func (in *metricInput) withAuto() *metricInput {
-	auto := *in
-	auto.Source = figures.Auto
-	return &auto
-}
-
-// queryStream answers a request without a source from the streaming metrics. Errors are problems.
-func (s *Routes) queryStream(ctx context.Context, in *metricInput) (*metricOutput, error) {
-	if in.Compare == figures.Year || figures.IsChosen(in.Compare) {
-		return s.queryFigure(ctx, in)
-	}
-	params := in.params()
-	q, err := s.Catalogue.Parse(in.Name, params)
-	if err != nil {
-		return nil, s.Problem(err)
-	}
-	if err := s.MayQuery(ctx, q.Def); err != nil {
-		return nil, err
-	}
-	progress := s.Metrics.Progress()
-	if err := in.Check(progress, s.Now()); err != nil {
-		return nil, err
-	}
-	answer, err := s.runStream(ctx, q, progress)
-	if err == nil && in.Normal && s.Ranges != nil {
-		answer, err = s.Ranges.Annotate(s.metrics(ctx), q, params, answer, s.Now())
-	}
-	if err != nil {
-		return nil, s.Problem(err)
-	}
-	if answer.Unsplit { // the stored orders have the label that the rows lack
-		if split, err := s.queryFigure(ctx, in.withAuto()); err == nil {
-			return split, nil
-		}
-	}
-	if q.Def.Kind == metric.Top {
-		answer = s.withExactTops(ctx, in, answer)
-	}
-	sources := figures.Sources{Catalogue: s.Catalogue, Progress: progress, Now: s.Now(), Unchecked: s.unchecked()}
-	req := figures.Request{Name: in.Name, Params: params}
-	return &metricOutput{sources.WarnOfPeriod(req, sources.WarnOf(req, answer))}, nil
 }
 
 // MetricInfo describes one metric.
@@ -472,7 +432,7 @@ func (s *Routes) orders(src query.Metrics, params url.Values) (*query.Answer, er
 
 // Shop is the response body of GET /v1/shop.
 type Shop struct {
-	TimeZone     string `json:"time_zone" doc:"the IANA time zone in shop.time_zone; pass it as tz to get the shop's days"`
+	TimeZone     string `json:"time_zone" doc:"the IANA time zone in shop.time_zone; it is the default for tz"`
 	BaseCurrency string `json:"base_currency" doc:"the currency of converted totals: enrich.base_currency if there are exchange rates, or else the one with the most orders lately. Empty if there is neither"`
 	Rates        bool   `json:"rates" doc:"exchange rates are configured"`
 	Payments     bool   `json:"payments" doc:"false while the shop has sent no payments"`

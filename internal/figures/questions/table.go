@@ -76,12 +76,16 @@ func (m metricTable) columns() []string {
 	if m.Converted != nil {
 		out = append(out, "converted_count", "converted_of", "missing_rates")
 	}
+	if m.HasEstimates() {
+		out = append(out, "estimate")
+	}
 	return out
 }
 
 func (m metricTable) each(row func(cells []any, line any) error) error {
 	names := m.labels()
 	quantiles, named, compared := m.shape()
+	hasEstimates := m.HasEstimates()
 	for _, s := range m.Series {
 		for _, p := range s.Points {
 			line := query.Row{Labels: s.Labels, Exponent: s.Exponent, Point: p}
@@ -115,6 +119,9 @@ func (m metricTable) each(row func(cells []any, line any) error) error {
 				}
 				if c := m.Converted; c != nil {
 					cells = append(cells, c.Count, c.Of, strings.Join(c.Missing, " "))
+				}
+				if hasEstimates {
+					cells = append(cells, p.HasEstimate())
 				}
 				if err := row(cells, line); err != nil {
 					return err

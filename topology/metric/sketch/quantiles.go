@@ -8,9 +8,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/DataDog/sketches-go/ddsketch"
 	"github.com/DataDog/sketches-go/ddsketch/mapping"
-	"github.com/DataDog/sketches-go/ddsketch/store"
 )
 
 // Bytes of a distribution of whole numbers:
@@ -269,37 +267,53 @@ func (r *reader) bins(list []bin) []bin {
 	return list
 }
 
-// QuantilesAt returns the values at the quantiles (0 … 1): of n values in order the ⌊q·(n−1)⌋th, exactly up to ExactQuantiles
-// values and within QuantileError beyond. It returns nil for an empty distribution.
+// RankSlack keeps a product such as 0.07 × 100, which is a little above 7 in floating point, from being rounded up.
+const RankSlack = 1 - 1e-12
+
+// Rank returns the index of a quantile among n sorted values: that of the first value which at least this share of
+// them doesn't exceed. So the p99 of fewer than 100 values is the largest.
+func Rank(quantile float64, n int) int {
+	return max(1, int(math.Ceil(quantile*float64(n)*RankSlack))) - 1
+}
+
+// QuantilesAt returns the values at the quantiles (0 … 1), as Rank chooses them. They are exact up to ExactQuantiles
+// values, and within QuantileError beyond. It returns nil for an empty distribution.
 func QuantilesAt(bytes []byte, quantiles ...float64) ([]float64, error) {
 	var d distribution
 	if err := d.decode(bytes); err != nil || len(bytes) == 0 {
 		return nil, err
 	}
 	at := make([]float64, len(quantiles))
-	if !d.binned {
-		for i, q := range quantiles {
-			at[i] = float64(d.values[int(q*float64(len(d.values)-1))])
+	for i, q := range quantiles {
+		if d.binned {
+			at[i] = d.valueAt(q)
+		} else {
+			at[i] = float64(d.values[Rank(q, len(d.values))])
 		}
-		return at, nil
-	}
-	s := ddsketch.NewDDSketch(binOf, storeOf(d.positive), storeOf(d.negative))
-	if d.zeros > 0 {
-		if err := s.AddWithCount(0, float64(d.zeros)); err != nil {
-			return nil, fmt.Errorf("quantiles: %w", err)
-		}
-	}
-	at, err := s.GetValuesAtQuantiles(quantiles)
-	if err != nil {
-		return nil, fmt.Errorf("quantiles: %w", err)
 	}
 	return at, nil
 }
 
-func storeOf(list []bin) store.Store {
-	s := store.NewBufferedPaginatedStore()
-	for _, x := range list {
-		s.AddWithCount(x.index, float64(x.count))
+// valueAt returns the middle of the bin that has a quantile.
+func (b *bins) valueAt(quantile float64) float64 {
+	total := b.zeros
+	for _, list := range [2][]bin{b.negative, b.positive} {
+		for _, x := range list {
+			total += x.count
+		}
 	}
-	return s
+	left := Rank(quantile, int(total))
+	for _, x := range slices.Backward(b.negative) {
+		if left -= int(x.count); left < 0 {
+			return -binOf.Value(x.index)
+		}
+	}
+	left -= int(b.zeros)
+	for _, x := range b.positive {
+		if left >= 0 && left < int(x.count) {
+			return binOf.Value(x.index)
+		}
+		left -= int(x.count)
+	}
+	return 0
 }

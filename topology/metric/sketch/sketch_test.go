@@ -92,7 +92,7 @@ func TestQuantilesDependOnTheValuesOnly(t *testing.T) {
 		}
 		slices.Sort(values)
 		for i, q := range quantiles {
-			want := float64(values[int(q*float64(len(values)-1))])
+			want := float64(values[max(0, int(math.Ceil(q*float64(len(values))-1e-9))-1)])
 			within := 1e-9
 			if len(values) > ExactQuantiles {
 				within = QuantileError * 1.0001 * math.Abs(want)
@@ -247,5 +247,21 @@ func BenchmarkMergeQuantiles(b *testing.B) {
 		if _, err := MergeQuantiles(append(buf[:0], row...), delta); err != nil {
 			b.Fatal(err)
 		}
+	}
+}
+
+func TestAHighQuantileOfFewValuesIsTheLargest(t *testing.T) {
+	for _, c := range []struct {
+		values   []int64
+		at, want float64
+	}{{[]int64{10, 1000}, 0.99, 1000}, {[]int64{0, 0, 0, 50}, 0.99, 50}, {[]int64{10, 1000}, 0.5, 10},
+		{[]int64{10, 1000}, 0, 10}, {append(make([]int64, 98), 1, 1000), 0.98, 0}, {append(make([]int64, 40), 1000), 0.99, 1000}} {
+		got, err := QuantilesAt(AppendQuantiles(nil, c.values), c.at)
+		if err != nil || math.Abs(got[0]-c.want) > QuantileError*c.want {
+			t.Errorf("quantile %v of %v is %v (%v), want %v", c.at, c.values, got, err, c.want)
+		}
+	}
+	if got := Rank(0.07, 100); got != 6 {
+		t.Errorf("7%% of 100 values end at index %d, want 6", got)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"net/url"
 	"slices"
 	"strings"
@@ -11,6 +12,7 @@ import (
 
 	"weir/internal/figures/facts"
 	"weir/topology/metric"
+	"weir/topology/window"
 	"weir/views/query"
 )
 
@@ -43,11 +45,12 @@ type Sources struct {
 
 // Request asks for a figure.
 type Request struct {
-	Name, Source string
-	Params       url.Values        // as for query.Catalogue.Parse
-	Where        []facts.Condition // the parameter where, parsed
+	Name   string
+	Source string            // if empty, it is like Auto, but a stored window reaches back only as far as the metric keeps it
+	Params url.Values        // as for query.Catalogue.Parse
+	Where  []facts.Condition // the parameter where, parsed
 	// Annotate, if set, adds normal ranges to the stream's answer. Those are cheaper than the facts', so Auto then
-	// accepts that the stream rounds the range.
+	// accepts that the stream rounds the earlier period.
 	Annotate func(*query.Query, url.Values, *query.Answer) (*query.Answer, error)
 }
 
@@ -59,12 +62,14 @@ type question struct {
 	figure          Figure
 	hasFigure       bool
 	window, compare string
-	windows         windows // nil for the whole range, and for windows that overlap
+	windows         windows       // nil for the whole range, and for windows that overlap
+	stored          metric.Window // the metric's window of that name, if it has one
 	zone            *time.Location
 	by              []string
 	period          facts.Period
 	moves           bool  // the period's start is relative
 	newest          int64 // how far the data reaches
+	factsFailed     bool  // they may have taken until their deadline, so they get no second try
 }
 
 func (q *question) time(at int64) time.Time { return time.UnixMilli(at).In(q.zone) }
@@ -84,6 +89,7 @@ func (s Sources) parse(req Request) (*question, error) {
 	}
 	if q.metric != nil {
 		q.window = cmp.Or(get("window"), q.metric.Windows[0].Name)
+		q.stored, _ = query.StoredWindow(q.metric, q.window)
 	}
 	var err error
 	if q.zone, err = query.ParseZone(get("tz")); err != nil {
@@ -125,14 +131,20 @@ func (q *question) checkChosen() error {
 	return nil
 }
 
-// Answer answers a request from the source that it names. With Auto, that is the stream if its answer is exact, and
-// otherwise the facts. If those don't cover the range, the stream's estimate is the better answer.
+// Answer answers a request from the source that it names. Otherwise that is the stream if its answer is exact, and else
+// the facts. If those don't cover the range, the stream's estimate is the better answer.
 func (s Sources) Answer(ctx context.Context, req Request) (*query.Answer, error) {
 	q, err := s.parse(req)
 	if err != nil {
 		return nil, err
 	}
+	if w := q.stored; req.Source == "" && w.Name != "" && w.Fixed() && w.Name != "1d" && req.Params.Get("from") == "" {
+		q.period.From = max(0, int64(window.Floor(s.Progress.Watermark.Add(-w.Retention), w.Advance)))
+	}
 	a, err := q.answer(ctx)
+	if err == nil {
+		err = q.addMissingCurrencies(ctx, a)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -156,7 +168,7 @@ func (q *question) answer(ctx context.Context) (*query.Answer, error) {
 		return nil, invalid("source", "%s isn't a streaming metric; use source=facts", req.Name)
 	case q.metric == nil || req.Source == Facts:
 		return q.fromFacts(ctx)
-	case q.hasFigure && req.Source != Stream && q.compare == "" && isEstimated(q.metric.Kind):
+	case q.hasFigure && req.Source != Stream && q.compare == "" && q.metric.IsEstimated():
 		if exact := q.improve(ctx, new(query.Answer)); exact != nil { // merging the sketches would be wasted
 			return exact, nil
 		}
@@ -166,13 +178,51 @@ func (q *question) answer(ctx context.Context) (*query.Answer, error) {
 	switch {
 	case q.Source == Stream || !q.hasFigure:
 	case errors.As(err, new(*query.ParamError)):
-		return q.fromFacts(ctx)
+		return q.insteadOf(ctx, err)
 	case err == nil && (stream.inexact || stream.rounded && q.Annotate == nil):
-		return cmp.Or(q.improve(ctx, a), a), nil
+		if exact := q.improve(ctx, a); exact != nil {
+			return exact, nil
+		}
+		q.improvePoints(ctx, a)
 	case err == nil && a.Kind == metric.Ratio && isAllZero(a):
 		a.Warnings = addOnce(a.Warnings, q.gaps(ctx)...)
 	}
 	return a, err
+}
+
+// insteadOf lets the facts answer what the stream has refused. If they refuse it too, a request that names no source
+// gets the reason that describes its metric, unless it is about fields, of which the facts have more.
+func (q *question) insteadOf(ctx context.Context, refusal error) (*query.Answer, error) {
+	a, err := q.fromFacts(ctx)
+	first, _ := query.IsParam(refusal)
+	if _, isRefused := query.IsParam(err); isRefused && q.Source == "" && first.Param != "by" && first.Param != "where" {
+		return nil, refusal
+	}
+	return a, err
+}
+
+// addMissingCurrencies gives a converted total the own totals of the currencies that it leaves out.
+func (q *question) addMissingCurrencies(ctx context.Context, a *query.Answer) error {
+	if a.Converted == nil || len(a.Converted.Missing) == 0 || q.window != query.WindowAll ||
+		len(without(q.by, facts.Currency)) > 0 {
+		return nil
+	}
+	each := *q
+	each.Params, each.compare, each.Annotate = maps.Clone(q.Params), "", nil
+	each.Params.Del("convert")
+	each.Params.Del("compare")
+	totals, err := each.answer(ctx)
+	if err != nil {
+		return err
+	}
+	a.Converted = new(*a.Converted) // the stream's is shared
+	for _, s := range totals.Series {
+		if code, p := s.Labels[facts.Currency], s.Points[0]; slices.Contains(a.Converted.Missing, code) {
+			a.Converted.Totals = append(a.Converted.Totals,
+				query.CurrencyTotal{Currency: code, Exponent: s.Exponent, Value: p.Value, Estimate: p.Estimate})
+		}
+	}
+	return nil
 }
 
 func isAllZero(a *query.Answer) bool {
@@ -194,34 +244,6 @@ func (q *question) gaps(ctx context.Context) []string {
 		}
 	}
 	return r.Warnings
-}
-
-// improve returns the facts' answer if they have all that the stream's estimate has counted, and otherwise nil.
-func (q *question) improve(ctx context.Context, estimate *query.Answer) *query.Answer {
-	if slices.ContainsFunc(q.Where, func(c facts.Condition) bool { return slices.Contains(c.Values, metric.Other) }) {
-		return nil // only the stream knows which values it merged
-	}
-	r, err := q.Facts()
-	if err != nil {
-		return nil
-	}
-	from := q.since(estimate)
-	if counted := estimate.Meta.Since; counted != nil {
-		from = max(from, counted.UnixMilli())
-	}
-	if !r.covers(from) {
-		return nil
-	}
-	figure, asked := q.figure, facts.Query{Period: facts.Period{From: from, To: q.period.To}, Zone: q.zone}
-	if !estimate.Unsplit { // otherwise the stream lacks the labels too
-		figure, asked.By = figure.Where(q.Where), q.by
-	}
-	if loss, err := r.Loss(ctx, figure, asked); err == nil && loss.Until == 0 {
-		if exact, err := q.fromFacts(ctx); err == nil {
-			return exact
-		}
-	}
-	return nil
 }
 
 // since returns the earliest time that an answer is about.

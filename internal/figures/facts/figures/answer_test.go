@@ -155,7 +155,7 @@ func TestTopListsAreExactOnlyWhereTheFactsHaveAllOrders(t *testing.T) {
 	const question = "top_products?top=1"
 	estimate := s.ask(figures.Stream, question)
 	before := show(estimate)
-	exact := func() string { return show(must(s.sources().ExactTops(t.Context(), request("", question), estimate))) }
+	exact := func() string { return show(s.ask("", question)) }
 	if got := exact(); got != "300 0/=5±0" || show(estimate) != before {
 		t.Errorf("got %s from %s", got, before)
 	}

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"weir/internal/figures/facts"
-	"weir/topology/metric"
 	"weir/views/query"
 )
 
@@ -131,6 +130,9 @@ func (c *comparison) readEarlier(a *query.Answer, earlier facts.Period) (map[pla
 		if err != nil {
 			return nil, err
 		}
+		if before.Meta.Limited {
+			a.Meta.Limit()
+		}
 		for _, s := range before.Series {
 			series[keyOf(s.Labels)] = query.Series{Labels: s.Labels, Exponent: s.Exponent}
 			for _, point := range s.Points {
@@ -173,7 +175,7 @@ func (c *comparison) pairs(by shift, earlier facts.Period) (pairs []pair, _ erro
 // join returns the points of a series with their counterparts.
 func (c *comparison) join(a *query.Answer, s query.Series, pairs []pair, before map[place]query.Point) []query.Point {
 	points := pointsOf(&query.Answer{Window: a.Window, Series: []query.Series{s}})
-	zero := map[metric.Kind]any{metric.Sum: "0", metric.Count: int64(0), metric.Distinct: int64(0), metric.Top: int64(0)}
+	zero := query.Point{Value: query.ZeroOf(a.Kind)}
 	now := placeOf(a, s, 0)
 	then := now
 	for _, pair := range pairs {
@@ -186,9 +188,9 @@ func (c *comparison) join(a *query.Answer, s query.Series, pairs []pair, before 
 		case !hasCurrent && !hasEarlier:
 			continue
 		case !hasCurrent:
-			p = c.place(query.Point{Value: zero[a.Kind]}, pair.current)
+			p = c.place(zero, pair.current)
 		case !hasEarlier:
-			earlier = c.place(query.Point{Value: zero[a.Kind]}, pair.earlier)
+			earlier = c.place(zero, pair.earlier)
 		}
 		p.CompareWith(earlier)
 		points[now] = p

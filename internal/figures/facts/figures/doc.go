@@ -9,10 +9,12 @@
 //	answer.go     requests, and the choice between the stream and the facts
 //	source.go     the source of a question that names none
 //	stream.go     answers from the streaming metrics
+//	improve.go    replaces the stream's estimates where the facts can
 //	series.go     answers from the facts
+//	hopping.go    hopping windows from the facts
 //	largest.go    the largest series, and (other)
 //	tally.go      from the results of terms to the value of a point
-//	products.go   product names and exact top lists
+//	products.go   product names
 //	reader.go     queries on one snapshot, and their warnings
 //	gaps.go       warnings about data that the shop doesn't send
 //	notes.go      the warnings' codes and plain words

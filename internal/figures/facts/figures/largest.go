@@ -208,6 +208,7 @@ func (r *reading) recountOthers(ctx context.Context) error {
 			if err != nil {
 				return err
 			}
+			r.isRough = r.isRough || result.Approximate
 			for _, g := range result.Groups {
 				r.tallies(other.labels, facts.Period{From: g.Start, To: g.End})[i] = tallyOf(g.Values)
 			}

@@ -117,6 +117,8 @@ func (l *live) addRatio(title string, m *metric.Metric) error {
 		part := metric.PartDefinition{Metric: d.Name, Of: "count"}
 		if p.Sum {
 			part.Of = "sum"
+		} else if p.Distinct {
+			part.Of = ""
 		}
 		if p.Label != "" {
 			d.Labels, part.Where = addOnce(d.Labels, p.Label), p.Label+` == "`+p.Value+`"`

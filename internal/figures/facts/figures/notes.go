@@ -12,17 +12,18 @@ import (
 const (
 	notStored      = "The latest changes to orders aren't stored yet, so they are missing here."
 	roughQuantiles = "Quantiles are estimates, within 1%."
-	roughValues    = "These values are estimates."
+	roughRange     = "The range is rounded to the metric's windows, so these values are estimates."
 	roughPeriod    = "The earlier period is rounded to whole %ss."
 	lacksRate      = "Money in %s is left out where it has no exchange rate."
 	lacksValue     = "Some orders have no value for %s, so the figure leaves them out."
 	lateLabel      = "A label was added to the metric later, so its earlier values are unknown."
-	manySeries     = "The metric has more series than its max_series, so some are merged into (other)."
 	shortWindows   = "These windows reach back only to %s."
 	mayBeNew       = "Customers whose earlier orders are all from before %s may count as new."
 	orderless      = "Events without an order are left out. The condition created:false selects them."
-	byLength       = "The earlier period goes back by the length of the range. Add source=auto to go back by the calendar."
 )
+
+// RoughValues is the warning for the values of sketches.
+const RoughValues = "These values are estimates."
 
 // kind describes the warnings of one format. Its text, if it has one, may use the format's value as $1.
 type kind struct {
@@ -51,13 +52,13 @@ var kinds = []kind{
 	major("late_label", lateLabel, "This split was added later, so earlier values are unknown."),
 	major("short_history", shortWindows, "This level of detail goes back only to $1."),
 	major("awaits_orders", AwaitsOrders, "Some imported payments and shipments aren't counted yet."),
+	major("merged", query.TooManySeries, "There are too many different values, so some count as Other."),
 	major("no_breakdown", noBreakdown, ""),
 	minor("behind", notStored, "The latest changes to orders aren't counted yet."),
 	minor("estimate", roughQuantiles, "These values are estimates, within 1%."),
-	minor("estimate", roughValues, ""),
+	minor("estimate", RoughValues, ""),
+	minor("estimate", roughRange, ""),
 	minor("rounded", roughPeriod, ""),
-	minor("by_length", byLength, "The earlier period has the same length, and ends where this one starts."),
-	minor("merged", manySeries, "There are too many different values, so some count as Other."),
 	minor("loose_refunds", looseRefund, ""),
 	minor("loose_declines", looseDecline, ""),
 	minor("may_be_new", mayBeNew, ""),

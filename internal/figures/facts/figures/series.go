@@ -23,6 +23,7 @@ type reading struct {
 	series    map[string]*series
 	prefer    []query.Series // see part
 	converted *query.Converted
+	isRough   bool // its quantiles are estimates
 	unlimited bool // it may have more than query.MaxPoints
 }
 
@@ -45,8 +46,13 @@ func keyOf(labels map[string]string) string {
 }
 
 // readFacts answers the question for one period from the facts.
-func (q *question) readFacts(ctx context.Context, reader *Reader, part part) (*query.Answer, error) {
-	r, err := q.count(ctx, reader, part)
+func (q *question) readFacts(ctx context.Context, reader *Reader, part part) (_ *query.Answer, err error) {
+	var r *reading
+	if q.hopsOverFacts() {
+		r, err = q.countHopping(ctx, reader)
+	} else {
+		r, err = q.count(ctx, reader, part)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -139,6 +145,7 @@ func (r *reading) addTerm(ctx context.Context, i int, t Term, q facts.Query) err
 	}
 	r.noteConversion(result.Converted, i >= len(r.figure.Over) || r.figure.Kind != metric.Ratio)
 	incomplete := false
+	r.isRough = r.isRough || result.Approximate
 	unknown := r.reader.Has(NoShipments) && t.Where[0].Field == unshipped.Field
 	isMinor, minor := r.minorGroups(t, &result), tally{}
 	for _, g := range result.Groups {
@@ -235,7 +242,9 @@ func (r *reading) answer() (*query.Answer, error) {
 			out.Exponent = query.Exponent(s.labels[facts.Currency])
 		}
 		for _, window := range slices.SortedFunc(maps.Keys(s.points), byStart) {
-			out.Points = append(out.Points, r.place(f.point(s.points[window], r.shape), cmp.Or(window, whole)))
+			p := r.place(f.point(s.points[window], r.shape), cmp.Or(window, whole))
+			p.Estimate = r.isRough
+			out.Points = append(out.Points, p)
 		}
 		a.Series = append(a.Series, out)
 	}

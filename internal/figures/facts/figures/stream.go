@@ -4,10 +4,8 @@ import (
 	"fmt"
 	"maps"
 	"net/url"
-	"slices"
 	"time"
 
-	"weir/topology/metric"
 	"weir/views/query"
 )
 
@@ -15,7 +13,7 @@ import (
 type streamed struct {
 	*question
 	inexact bool // the values are estimated or incomplete
-	rounded bool // the range had to be moved to the bounds of stored windows
+	rounded bool // the earlier period had to be moved to the bounds of stored windows
 }
 
 func (s *streamed) answer() (*query.Answer, error) {
@@ -30,10 +28,6 @@ func (s *streamed) answer() (*query.Answer, error) {
 	}
 	if err != nil {
 		return nil, err
-	}
-	// The stream rounds a range to its windows. A relative range may move, but a given time is meant exactly.
-	if finest := q.Def.Windows[0].Advance.Milliseconds(); !s.moves && s.window == query.WindowAll {
-		s.rounded = s.period.From%finest != 0 || s.period.To%finest != 0
 	}
 	if !compares {
 		return a, nil
@@ -56,7 +50,7 @@ func (s *streamed) run(params url.Values, prefer []query.Series) (*query.Query, 
 	}
 	a := *shared
 	a.Source, a.Warnings = Stream, s.doubts(q, shared)
-	if a.Begins != 0 {
+	if a.Begins != 0 && s.period.From == 0 {
 		first, err := s.FirstOrder()
 		if err != nil {
 			return nil, nil, err
@@ -75,16 +69,14 @@ func (s *streamed) run(params url.Values, prefer []query.Series) (*query.Query, 
 	return q, &a, nil
 }
 
-func isEstimated(k metric.Kind) bool {
-	return k == metric.Distinct || k == metric.Quantiles || k == metric.Top
-}
-
 // doubts returns the reasons why the stream's answer may differ from an exact count.
 func (s *streamed) doubts(q *query.Query, a *query.Answer) (warnings []string) {
-	if isEstimated(a.Kind) {
-		warnings = append(warnings, roughValues)
+	if a.IsRounded {
+		warnings = append(warnings, roughRange)
+	} else if q.Def.IsEstimated() {
+		warnings = append(warnings, RoughValues)
 	}
-	if a.Meta.Partial || a.Meta.Skipped > 0 {
+	if a.Meta.IsFilling() || a.Meta.Skipped > 0 {
 		warnings = append(warnings, "Some of the metric's data is still loading or is damaged, so values may be too low.")
 	}
 	if a.Unsplit {
@@ -93,8 +85,8 @@ func (s *streamed) doubts(q *query.Query, a *query.Answer) (warnings []string) {
 	if since := a.Meta.Since; since != nil {
 		warnings = append(warnings, "The metric may be incomplete before "+date(since.UnixMilli(), s.zone)+".")
 	}
-	if q.SeriesN == 0 && slices.ContainsFunc(a.Series, func(s query.Series) bool { return isOther(s.Labels) }) {
-		warnings = append(warnings, manySeries)
+	if a.Meta.Limited {
+		warnings = append(warnings, query.TooManySeries)
 	}
 	return warnings
 }

@@ -39,7 +39,7 @@ func termsOfParts(parts []metric.Part) (all []Term) {
 			terms = filter(terms, is(p.Label, p.Value))
 		}
 		for _, t := range terms {
-			if !p.Sum {
+			if !p.Sum && !p.Distinct {
 				t = t.counted()
 			}
 			if p.Label == stageLabel { // the ratio itself has no such label

@@ -34,9 +34,8 @@ func TestTheStreamAnswersWhatTheArchiveDropped(t *testing.T) {
 	s := shopWithArchive(t, false)
 	s.expect(figures.Auto, map[string]string{"customers?window=month": "01-01 1; 02-01 1", "best": "4 ann/=4±0",
 		"partners?to=2026-02-01": "1", "customers?from=2026-02-01&to=2026-03-01&compare=previous": "1 was 1"})
-	tops := must(s.sources().ExactTops(t.Context(), request("", "best"), s.ask(figures.Stream, "best")))
-	if got := show(tops); got != "4 ann/=4±0" {
-		t.Errorf("without a source, the top list is %s", got)
+	if a := s.ask("", "best"); show(a) != "4 ann/=4±0" || !a.HasEstimates() {
+		t.Errorf("without a source, the top list is %+v", a)
 	}
 	if s.ask(figures.Auto, "customers?where=country:(other)").Source != figures.Stream {
 		t.Error("the facts answered for (other), which only the stream has")

@@ -216,8 +216,9 @@ type quantiles struct {
 }
 
 type distribution struct {
-	values []int64
-	sketch []byte
+	values      []int64
+	sketch      []byte
+	least, most int64 // of the values in the sketch
 }
 
 func (a *quantiles) add(rows, groups []int32, _ int64) {
@@ -245,7 +246,12 @@ func (a *quantiles) flush(g *distribution) {
 	merged, _ := sketch.MergeQuantiles(g.sketch, sketch.AppendQuantiles(nil, g.values)) // both are well formed
 	a.valueBytes -= 8 * cap(g.values)
 	a.sketchBytes += cap(merged) - cap(g.sketch)
-	*g = distribution{sketch: merged}
+	if n := len(g.values); n > 0 && g.sketch == nil { // AppendQuantiles has sorted them
+		g.least, g.most = g.values[0], g.values[n-1]
+	} else if n > 0 {
+		g.least, g.most = min(g.least, g.values[0]), max(g.most, g.values[n-1])
+	}
+	g.values, g.sketch = nil, merged
 }
 
 func (a *quantiles) value(group int, of *facts.Aggregate) float64 {
@@ -253,7 +259,7 @@ func (a *quantiles) value(group int, of *facts.Aggregate) float64 {
 	if g.sketch != nil {
 		a.flush(g)
 		if at, err := sketch.QuantilesAt(g.sketch, of.Quantile); err == nil {
-			return at[0]
+			return min(max(at[0], float64(g.least)), float64(g.most))
 		}
 	}
 	if len(g.values) == 0 {
@@ -264,5 +270,5 @@ func (a *quantiles) value(group int, of *facts.Aggregate) float64 {
 }
 
 func quantileOf(sorted []int64, q float64) float64 {
-	return float64(sorted[int(q*float64(len(sorted)-1))])
+	return float64(sorted[sketch.Rank(q, len(sorted))])
 }

@@ -8,6 +8,7 @@ import (
 
 	"weir/internal/figures/facts"
 	"weir/topology/metric"
+	"weir/topology/metric/sketch"
 )
 
 // aggregation writes a plan as nested queries. The innermost aggregates the rows into a0, a1 and so on. If the plan
@@ -68,11 +69,13 @@ func (a *aggregation) value(in *input, of facts.Aggregate) string {
 	}
 	level := strconv.FormatFloat(of.Quantile, 'e', -1, 64)
 	if a.sketches {
-		return ifAny(a.call("quantileDD(0.005, "+level+")", "toFloat64("+x+")", where))
+		return ifAny(fmt.Sprintf("least(greatest(%s, toFloat64(%s)), toFloat64(%s))",
+			a.call("quantileDD(0.005, "+level+")", "toFloat64("+x+")", where), a.call("min", x, where),
+			a.call("max", x, where)))
 	}
-	// None of ClickHouse's exact quantiles picks the same value.
-	return ifAny(fmt.Sprintf("arraySort(%s)[1 + toInt64(%s * (%s - 1))]",
-		a.call("groupArray", x, where), level, count()))
+	// None of ClickHouse's exact quantiles picks the same value as sketch.Rank.
+	return ifAny(fmt.Sprintf("arraySort(%s)[toInt64(greatest(1., ceil(%s * %s * %v)))]",
+		a.call("groupArray", x, where), level, count(), sketch.RankSlack))
 }
 
 func (a *aggregation) sum(in *input, f facts.Function, where string) string {

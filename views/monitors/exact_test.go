@@ -1,0 +1,93 @@
+package monitors_test
+
+import (
+	"log/slog"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"weir/internal/dev/testkit/querytest"
+	"weir/topology/metric"
+	"weir/topology/rulebook"
+	"weir/views/monitors"
+	"weir/views/query"
+)
+
+func TestMonitorsOnSketchesAndOverlappingWindowsReadTheStoredOrders(t *testing.T) {
+	s, stored := newFactsShop(t)
+	for range 3 {
+		order := stored.Sell(t, noon.Add(-5*time.Minute), "10.00", "")
+		stored.Send(t, noon.Add(-5*time.Minute), "payment.attempted", order, `"payment_id":"`+order+`","amount":"10.00"`)
+	}
+	for _, name := range []string{"customers", "attempts"} {
+		r := s.evaluate(s.monitor("when: above, limit: 2, for: 7m, metric: "+name), noon, false)
+		if got := outcome(r); !strings.HasPrefix(got, "firing: 3 in") {
+			t.Errorf("%s: %s", name, got)
+		}
+	}
+}
+
+func TestAHoppingMetricWithoutOrdersIsMonitoredByWholeWindows(t *testing.T) {
+	s := newShop(t)
+	set, err := metric.Load("own", []byte(
+		`metrics: [{name: logins, on: account.login_failed, value: count, windows: [{every: "7m:1m", keep: 1d}]}]`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.Catalogue = query.NewCatalogue(set)
+	for back := range 60 { // one login a minute
+		s.rows.Add(querytest.Key("logins", "7m:1m", noon.Add(-time.Duration(back)*time.Minute)), 7, 0)
+	}
+	r := s.evaluate(s.monitor("metric: logins, when: above, limit: 1, for: 14m"), noon, false)
+	if got := outcome(r); !strings.HasPrefix(got, "firing: 14 in") {
+		t.Error(got)
+	}
+}
+
+func TestAMonitorOnASeriesBeyondTheLimitReadsTheStoredOrders(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, stored := newFactsShop(t)
+		stored.Send(t, noon.Add(-time.Minute), "order.created", "o", `"country":"FR"`)
+		s.add("orders", noon.Add(-time.Minute), 1, 0, metric.Other, metric.Other, metric.Other, "EUR")
+		d, err := monitors.Parse(s.Catalogue, "test",
+			[]byte("monitors: [{id: m, metric: orders, where: [country:FR], when: above, limit: 0}]"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		book := rulebook.Book{Document: d}
+		r, _ := monitors.Active(book, s.Catalogue, s.Ranges)[0].Evaluate(s.rows, noon, false)
+		if r.Known || !strings.Contains(r.Problem, "max_series") {
+			t.Errorf("without the stored orders: %+v", r)
+		}
+		w := monitors.NewWatcher(s.Source, 10*time.Second, slog.New(slog.DiscardHandler))
+		go w.Run(t.Context())
+		for _, want := range []string{"unknown", "firing: 1 in"} {
+			if r, err := w.Active(book)[0].Evaluate(s.rows, noon, false); err != nil || !strings.HasPrefix(outcome(r), want) {
+				t.Errorf("got %s (%v), want %s", outcome(r), err, want)
+			}
+			synctest.Wait()
+		}
+	})
+}
+
+func TestASavedMonitorOnFreeTextReportsItsProblem(t *testing.T) {
+	s, _ := newFactsShop(t)
+	s.orders(noon.Add(-time.Minute), 1, "FR")
+	d, err := monitors.Parse(nil, "saved", []byte(`monitors:
+  - {id: a, metric: payments_failed, where: ["decline_code:Please call Ann at the bank"], when: above, limit: 0}
+  - {id: b, metric: sales, where: ["coupon:for my dear friend Ann Smith"], when: below, limit: 1}
+  - {id: c, metric: orders, when: above, limit: 0}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	active := monitors.NewWatcher(s.Source, time.Second, slog.New(slog.DiscardHandler)).Active(rulebook.Book{Document: d})
+	if len(active) != 3 {
+		t.Fatalf("only %d monitors are checked", len(active))
+	}
+	for i, want := range []string{"is free text", "is free text", "firing: 1 in"} {
+		if r, err := active[i].Evaluate(s.rows, noon, true); err != nil || !strings.Contains(outcome(r), want) {
+			t.Errorf("%s: got %s (%v), want %s", active[i].ID, outcome(r), err, want)
+		}
+	}
+}
