@@ -155,7 +155,7 @@ const TooManySeries = "The metric has more series than its max_series, so some a
 func (m *Meta) Limit() { m.Partial, m.Limited, m.Warning = true, true, TooManySeries }
 
 // IsFilling reports whether the answer lacks data that is on its way.
-func (m Meta) IsFilling() bool { return m.Partial && !m.Limited }
+func (m Meta) IsFilling() bool { return m.Loading || m.Partial && !m.Limited }
 
 // Known is a time in UTC; nil for none.
 func Known(t time.Time) *time.Time {
