@@ -303,7 +303,7 @@ func (r *running) plantCanaries(token string) (alert string) {
 	}
 	r.awaitAnswer(token, "/v1/orders/o-1", `payment\.disputed`)
 	r.awaitAnswer(token, "/v1/dead-letters", canaries["customer_id"])
-	r.awaitAnswer(token, "/v1/metrics/top_customers", canaries["customer_id"])
+	r.awaitAnswer(token, "/v1/metrics/top_customers?source=stream", canaries["customer_id"])
 	r.awaitAnswer(token, "/v1/alerts", fmt.Sprintf(`"total":%d\b`, canaryAlerts))
 	alert = r.awaitAnswer(token, "/v1/alerts?rule=watched_customer", `"id":"(\w+)"`)
 	post("/v1/alerts/"+alert+"/decisions",

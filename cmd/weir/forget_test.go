@@ -258,7 +258,7 @@ func TestValueInAMetricFilterIsErasedOnceTheFilterChanges(t *testing.T) {
 		time.Now().UnixMilli(), customer, note)); got.status >= http.StatusMultipleChoices {
 		t.Fatal(got)
 	}
-	up.awaitAnswer("", "/v1/metrics/top_notes", note)
+	up.awaitAnswer("", "/v1/metrics/top_notes?source=stream", note)
 	up.awaitAnswer("", "/v1/entities/customer", customer[:100])
 
 	cl := dial(t, up.kafka)
@@ -275,7 +275,8 @@ func TestValueInAMetricFilterIsErasedOnceTheFilterChanges(t *testing.T) {
 			t.Errorf("the note is still in %s", place)
 		}
 	}
-	for _, path := range []string{"/v1/orders/o-1", "/v1/metrics/by_note?by=note", "/v1/metrics/top_notes"} {
+	for _, path := range []string{"/v1/orders/o-1", "/v1/metrics/by_note?by=note", "/v1/metrics/top_notes",
+		"/v1/metrics/top_notes?source=stream"} {
 		up.awaitAnswer("", path, `"(value|note)":"forgotten-`)
 	}
 	up.neverFailed()

@@ -136,6 +136,9 @@ func (s *importingShop) figures() map[string]string {
 		"payments_captured?by=method", "funnel?by=stage", "orders?by=currency&source=facts", "gmv?by=currency&source=facts",
 		"revenue?by=currency&source=facts", "refunds?by=currency&source=facts"} {
 		var a query.Answer
+		if !strings.Contains(path, "source=") {
+			path += "&source=stream"
+		}
 		s.must("/v1/metrics/"+path+"&window=1d&from=now-500d", &a)
 		for _, series := range a.Series {
 			for _, p := range series.Points {

@@ -63,7 +63,7 @@ func TestEveryFigureIsTheSameByAllFiveWays(t *testing.T) {
 	}
 }
 
-func TestAnEarlierPeriodThatIsNotTheCalendarsHasAWarning(t *testing.T) {
+func TestWithoutASourceAMonthIsComparedWithTheMonthBefore(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
 	up := startUp(t, "watermark: {idle: 1s}", "--partitions", "1")
@@ -79,21 +79,11 @@ func TestAnEarlierPeriodThatIsNotTheCalendarsHasAWarning(t *testing.T) {
 	}
 	up.wantReply("", http.MethodPost, "/v1/events", "["+strings.Join(events, ",")+"]", http.StatusOK, `"accepted":4`)
 	up.awaitAnswer("", "/v1/metrics/orders?window=all", `"count":4`)
-	between := func(from, to time.Time) string {
-		return "from=" + from.Format(time.DateOnly) + "&to=" + to.Format(time.DateOnly)
-	}
-	for params, want := range map[string]bool{
-		between(month, month.AddDate(0, 1, 0)):                       true,
-		between(month, month.AddDate(0, 1, 0)) + "&source=auto":      false,
-		between(month, month.AddDate(0, 0, 7)):                       false,
-		between(month, month.AddDate(0, 1, 0)) + "&where=country:XX": true, // neither period has a point
-		"from=now-24h": false,
-	} {
-		var a query.Answer
-		up.must("/v1/metrics/orders?window=all&compare=previous&"+params, &a)
-		if got := strings.Contains(fmt.Sprint(a.Warnings), "by the length of the range"); got != want {
-			t.Errorf("%s: %+v has the warnings %q", params, a.Series, a.Warnings)
-		}
+	var a query.Answer
+	up.must("/v1/metrics/orders?window=all&compare=previous&from="+month.Format(time.DateOnly)+"&to="+
+		month.AddDate(0, 1, 0).Format(time.DateOnly), &a)
+	if a.Compared == nil || !a.Compared.From.Equal(month.AddDate(0, -1, 0)) || a.Series[0].Points[0].Previous.Count != 2 {
+		t.Errorf("%+v is compared with %+v", a.Series, a.Compared)
 	}
 }
 

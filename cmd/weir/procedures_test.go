@@ -88,7 +88,7 @@ func (r *running) awaitComplete(metric string) (a query.Answer) {
 	since := time.Now()
 	r.eventually("no complete answer for "+metric, func() string {
 		a = query.Answer{}
-		r.get("/v1/metrics/"+metric+"?window=all", &a)
+		r.get("/v1/metrics/"+metric+"?source=stream&window=all", &a)
 		if isCurrent := a.Meta.CaughtUpAt != nil && a.Meta.CaughtUpAt.After(since); !isCurrent || a.Meta.Partial {
 			return fmt.Sprintf("current: %t, partial: %t", isCurrent, a.Meta.Partial)
 		}

@@ -146,6 +146,6 @@ func (r *running) keepsQuestionsLive(admin string) {
 				r.t.Fatalf("%s\n%s", d.YAML, got)
 			}
 		}
-		r.awaitAnswer(admin, "/v1/metrics/"+live.Name+"?by=channel&window=all", want)
+		r.awaitAnswer(admin, "/v1/metrics/"+live.Name+"?source=stream&by=channel&window=all", want)
 	}
 }

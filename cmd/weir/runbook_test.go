@@ -130,7 +130,7 @@ func TestRunbookForData(t *testing.T) {
 			"metrics:\n  - {name: buyers, on: order.created, value: count, labels: [customer_id], max_series: %d}\n",
 			n)))
 	}
-	const byCustomer = "/v1/metrics/buyers?window=all&by=customer_id"
+	const byCustomer = "/v1/metrics/buyers?window=all&by=customer_id&source=stream"
 	limit(1)
 	for i := range 6 {
 		o.order(fmt.Sprint("early", i), 1, 1)

@@ -415,11 +415,11 @@ func replayed(t *testing.T, config, kafka string, files ...string) int64 {
 	return n
 }
 
-// answer is GET /v1/metrics/{name} with the range in one point; values by the labels' values, in the order of by.
+// answer is a streaming metric with the range in one point; values by the labels' values, in the order of by.
 func (r *running) answer(metric, rangeOf string, by ...string) map[string]total {
 	r.t.Helper()
 	var a query.Answer
-	r.must(fmt.Sprintf("/v1/metrics/%s?window=all%s&by=%s", metric, rangeOf, strings.Join(by, ",")), &a)
+	r.must(fmt.Sprintf("/v1/metrics/%s?source=stream&window=all%s&by=%s", metric, rangeOf, strings.Join(by, ",")), &a)
 	out := map[string]total{}
 	for _, s := range a.Series {
 		if len(s.Points) != 1 {

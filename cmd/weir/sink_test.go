@@ -233,7 +233,7 @@ func servedMetrics(t *testing.T, up *running) map[string]string {
 			continue
 		}
 		var a query.Answer
-		up.must("/v1/metrics/"+m.Name+"?window=1d&by="+strings.Join(m.Labels, ","), &a)
+		up.must("/v1/metrics/"+m.Name+"?source=stream&window=1d&by="+strings.Join(m.Labels, ","), &a)
 		for _, s := range a.Series {
 			labels := make([]string, len(m.Labels))
 			for i, name := range m.Labels {

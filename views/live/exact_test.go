@@ -25,7 +25,8 @@ func TestOnlyWhatTheStreamLacksGoesToTheRoute(t *testing.T) {
 			return frame
 		}
 		french := map[string]any{"window": "1h", "where": "country:FR"}
-		if got := snapshot("counted", "metrics/orders", french); s.requests.Load() > 0 || strings.Contains(got, "estimate") {
+		if got := snapshot("counted", "metrics/orders", french); s.requests.Load() > 0 ||
+			strings.Contains(got, "estimate") {
 			t.Errorf("an exact count took %d requests: %s", s.requests.Load(), got)
 		}
 		// This server has no facts, so its route answers from the stream after all.
@@ -37,7 +38,8 @@ func TestOnlyWhatTheStreamLacksGoesToTheRoute(t *testing.T) {
 		s.Table.Add(querytest.Key("orders", "1h", hour, metric.Other, metric.Other, metric.Other, "EUR"), 5, 0)
 		c.until("the warning about max_series", func() bool {
 			delta := string(c.last["delta"])
-			return strings.Contains(delta, `"counted"`) && strings.Contains(delta, `"partial":true,"warning":"The metric has more`)
+			return strings.Contains(delta, `"counted"`) &&
+				strings.Contains(delta, `"partial":true,"warning":"The metric has more`)
 		})
 		if got := snapshot("later", "metrics/orders", french); !strings.Contains(got, `"source":"stream"`) ||
 			!strings.Contains(got, `"partial":true,"warning":"The metric has more`) {

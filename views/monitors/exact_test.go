@@ -63,7 +63,8 @@ func TestAMonitorOnASeriesBeyondTheLimitReadsTheStoredOrders(t *testing.T) {
 		w := monitors.NewWatcher(s.Source, 10*time.Second, slog.New(slog.DiscardHandler))
 		go w.Run(t.Context())
 		for _, want := range []string{"unknown", "firing: 1 in"} {
-			if r, err := w.Active(book)[0].Evaluate(s.rows, noon, false); err != nil || !strings.HasPrefix(outcome(r), want) {
+			r, err := w.Active(book)[0].Evaluate(s.rows, noon, false)
+			if err != nil || !strings.HasPrefix(outcome(r), want) {
 				t.Errorf("got %s (%v), want %s", outcome(r), err, want)
 			}
 			synctest.Wait()
@@ -81,7 +82,8 @@ func TestASavedMonitorOnFreeTextReportsItsProblem(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	active := monitors.NewWatcher(s.Source, time.Second, slog.New(slog.DiscardHandler)).Active(rulebook.Book{Document: d})
+	w := monitors.NewWatcher(s.Source, time.Second, slog.New(slog.DiscardHandler))
+	active := w.Active(rulebook.Book{Document: d})
 	if len(active) != 3 {
 		t.Fatalf("only %d monitors are checked", len(active))
 	}

@@ -255,7 +255,8 @@ func TestAHighQuantileOfFewValuesIsTheLargest(t *testing.T) {
 		values   []int64
 		at, want float64
 	}{{[]int64{10, 1000}, 0.99, 1000}, {[]int64{0, 0, 0, 50}, 0.99, 50}, {[]int64{10, 1000}, 0.5, 10},
-		{[]int64{10, 1000}, 0, 10}, {append(make([]int64, 98), 1, 1000), 0.98, 0}, {append(make([]int64, 40), 1000), 0.99, 1000}} {
+		{[]int64{10, 1000}, 0, 10}, {append(make([]int64, 98), 1, 1000), 0.98, 0},
+		{append(make([]int64, 40), 1000), 0.99, 1000}} {
 		got, err := QuantilesAt(AppendQuantiles(nil, c.values), c.at)
 		if err != nil || math.Abs(got[0]-c.want) > QuantileError*c.want {
 			t.Errorf("quantile %v of %v is %v (%v), want %v", c.at, c.values, got, err, c.want)

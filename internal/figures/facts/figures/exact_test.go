@@ -35,7 +35,8 @@ func (s *testShop) point(source, question string) query.Point {
 func TestCustomersAreExactOrMarkedAndNeverMoreThanOrders(t *testing.T) {
 	s := newShop(t, builtIn(""))
 	for i := range 6000 {
-		s.send("2026-03-03T10", "order.created", fmt.Sprint(i), fmt.Sprintf(`"region":"r%d","customer_id":"c%d"`, i%6, i))
+		s.send("2026-03-03T10", "order.created", fmt.Sprint(i),
+			fmt.Sprintf(`"region":"r%d","customer_id":"c%d"`, i%6, i))
 	}
 	s.settle("2026-03-10T12")
 	for _, series := range s.ask("", "customers?by=region").Series {
@@ -108,7 +109,8 @@ func TestASeriesBeyondTheLimitIsCountedOrTheAnswerIsPartial(t *testing.T) {
 	questions["coupons?from=2026-03-04&to=2026-03-05&compare=previous&where=coupon:BIG"] = ""
 	for question := range maps.Keys(questions) {
 		a := s.ask("", question)
-		if !a.Meta.Partial || a.Meta.Warning != query.TooManySeries || !slices.Contains(a.Warnings, query.TooManySeries) {
+		if !a.Meta.Partial || a.Meta.Warning != query.TooManySeries ||
+			!slices.Contains(a.Warnings, query.TooManySeries) {
 			t.Errorf("%s without the orders: %+v", question, a)
 		}
 	}
@@ -188,11 +190,13 @@ func TestARatioDividesByDistinctValues(t *testing.T) {
   - {name: per_visit, unit: orders, ratio: {over: [{metric: orders}], under: [{metric: customers, of: count}]}}
 `))
 	for i, region := range []string{"north", "north", "south", "south"} {
-		s.send(fmt.Sprintf("2026-03-0%dT10", i+1), "order.created", fmt.Sprint(i), `"customer_id":"ann","region":"`+region+`"`)
+		s.send(fmt.Sprintf("2026-03-0%dT10", i+1), "order.created", fmt.Sprint(i),
+			`"customer_id":"ann","region":"`+region+`"`)
 	}
 	s.settle("2026-03-10T12")
 	for _, source := range []string{"", figures.Stream, figures.Facts} {
-		s.expect(source, map[string]string{"per_buyer": "4", "per_buyer?by=region": "north 2; south 2", "per_visit": "1"})
+		s.expect(source, map[string]string{"per_buyer": "4", "per_buyer?by=region": "north 2; south 2",
+			"per_visit": "1"})
 		if p := s.point(source, "per_buyer"); p.Estimate != (source == figures.Stream) {
 			t.Errorf("from %q: %+v", source, p)
 		}
@@ -202,18 +206,21 @@ func TestARatioDividesByDistinctValues(t *testing.T) {
 func TestAConvertedTotalHasTheTotalsOfCurrenciesWithoutARate(t *testing.T) {
 	s := newShop(t, builtIn(""))
 	s.order("DE", "2026-03-03T10")
-	s.apply(`{"id":"y","time":"2026-03-03T10:00:00Z","type":"order.created","order_id":"y","currency":"JPY","total":"900"}`)
+	s.apply(`{"id":"y","time":"2026-03-03T10:00:00Z","type":"order.created","order_id":"y",
+		"currency":"JPY","total":"900"}`)
 	s.settle("2026-03-10T12")
 	want := []query.CurrencyTotal{{Currency: "JPY", Exponent: new(0), Value: "900"}}
 	for _, source := range []string{figures.Stream, figures.Facts} {
-		if a := s.ask(source, "gmv?convert=true"); show(a) != "EUR 1000" || !reflect.DeepEqual(a.Converted.Totals, want) {
+		a := s.ask(source, "gmv?convert=true")
+		if show(a) != "EUR 1000" || !reflect.DeepEqual(a.Converted.Totals, want) {
 			t.Errorf("from the %s: %s, and %+v", source, show(a), a.Converted)
 		}
 	}
 }
 
 func TestAFileWithoutDefaultsGetsThoseOfTheBuiltInMetrics(t *testing.T) {
-	own := must(metric.Load("own.yaml", []byte("metrics: [{name: mine, on: order.created, value: count}]"))).Lookup("mine")
+	const file = "metrics: [{name: mine, on: order.created, value: count}]"
+	own := must(metric.Load("own.yaml", []byte(file))).Lookup("mine")
 	usual := must(builtIn("").Compile()).Lookup("orders")
 	if own.Grace != usual.Grace || own.MaxSeries != usual.MaxSeries || !slices.Equal(own.Windows, usual.Windows) {
 		t.Errorf("got %+v, want the defaults of %+v", own, usual)

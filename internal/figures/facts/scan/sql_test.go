@@ -169,7 +169,8 @@ func (q translation) aggregate(a facts.Aggregate, converts bool) string {
 	case facts.Average:
 		value, from = total+" / sum(known)"+scale, days
 	case facts.Quantile:
-		value = fmt.Sprintf("list_sort(list(%s))[greatest(1, ceil(%g::double * count(%[1]s) - 1e-9))::int]%[3]s", x, a.Quantile,
+		value = fmt.Sprintf("list_sort(list(%s))[greatest(1, ceil(%g::double * count(%[1]s) - 1e-9))::int]%[3]s",
+			x, a.Quantile,
 			scale)
 	case facts.Squares:
 		value, empty = "coalesce(sum(n * n), 0)"+scale+scale, "0"
