@@ -93,7 +93,7 @@ func (d *Definition) CheckNewName(n int) *DefinitionError {
 	case d.Name == "new":
 		return d.wrong(n, "name", errors.New("new is the address of the form for a new metric; choose another name"))
 	case strings.HasPrefix(d.Name, "weir_"):
-		return d.wrong(n, "name", errors.New("names that start with weir_ are for monitors on weir itself; choose another"))
+		return d.wrong(n, "name", errors.New("the prefix weir_ is for monitors on weir itself; choose another name"))
 	}
 	return nil
 }

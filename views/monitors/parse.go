@@ -106,7 +106,8 @@ func active(book rulebook.Book, src Source, ofFacts func(m monitor.Monitor, text
 				return incidents.Reading{Problem: mistake.Error()}, nil
 			}
 			if s.figure == nil || ofFacts == nil {
-				reading, err := Evaluate(m, Source{Catalogue: src.Catalogue, Metrics: rows, Ranges: src.Ranges}, at, firing)
+				stream := Source{Catalogue: src.Catalogue, Metrics: rows, Ranges: src.Ranges}
+				reading, err := Evaluate(m, stream, at, firing)
 				if !errors.Is(err, errMerged) || ofFacts == nil || !s.hasFigure {
 					return reading, err
 				}

@@ -136,6 +136,7 @@ func (q *Query) allKept(segments []Segment, watermark event.UnixMilli) error {
 // period. Comparisons by the calendar do that themselves, but can't pair windows that overlap.
 func (q *Query) withFallen(series, before []Series, earlier Plan) []Series {
 	length := earlier.To.Time().Sub(earlier.From.Time())
+	byStart := func(a, b Point) int { return a.Start.Compare(b.Start) }
 	for _, was := range before {
 		i := slices.IndexFunc(series, func(s Series) bool { return maps.Equal(s.Labels, was.Labels) })
 		if i < 0 {
@@ -144,7 +145,7 @@ func (q *Query) withFallen(series, before []Series, earlier Plan) []Series {
 		for _, p := range was.Points {
 			zero := Point{Start: p.Start.Add(length), End: p.End.Add(length), Value: ZeroOf(q.Def.Kind)}
 			zero.Final = !zero.End.Add(q.Def.Grace).After(earlier.Watermark.Time())
-			at, found := slices.BinarySearchFunc(series[i].Points, zero, func(a, b Point) int { return a.Start.Compare(b.Start) })
+			at, found := slices.BinarySearchFunc(series[i].Points, zero, byStart)
 			if !found && !zero.Start.After(earlier.Watermark.Time()) {
 				series[i].Points = slices.Insert(series[i].Points, at, zero)
 			}

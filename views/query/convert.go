@@ -20,11 +20,11 @@ type Converted struct {
 	Of       int64    `json:"of" doc:"events in the range, including those without an exchange rate"`
 	Missing  []string `json:"missing" doc:"currencies that are left out on some or all days, because they have no rate"`
 
-	Totals []CurrencyTotal `json:"totals,omitempty" doc:"with window=all and no by: each missing currency's own total"`
+	Totals []OwnTotal `json:"totals,omitempty" doc:"with window=all and no by: each missing currency's own total"`
 }
 
-// CurrencyTotal is a figure's value for the money in one currency.
-type CurrencyTotal struct {
+// OwnTotal is a figure's value for the money in one currency.
+type OwnTotal struct {
 	Currency string `json:"currency"`
 	Exponent *int   `json:"exponent,omitempty"`
 	Value    any    `json:"value" doc:"same format as a point's value"`

@@ -46,7 +46,7 @@ type Sources struct {
 // Request asks for a figure.
 type Request struct {
 	Name   string
-	Source string            // if empty, it is like Auto, but a stored window reaches back only as far as the metric keeps it
+	Source string            // empty is like Auto, but a stored window reaches back only as far as it is kept
 	Params url.Values        // as for query.Catalogue.Parse
 	Where  []facts.Condition // the parameter where, parsed
 	// Annotate, if set, adds normal ranges to the stream's answer. Those are cheaper than the facts', so Auto then
@@ -219,7 +219,7 @@ func (q *question) addMissingCurrencies(ctx context.Context, a *query.Answer) er
 	for _, s := range totals.Series {
 		if code, p := s.Labels[facts.Currency], s.Points[0]; slices.Contains(a.Converted.Missing, code) {
 			a.Converted.Totals = append(a.Converted.Totals,
-				query.CurrencyTotal{Currency: code, Exponent: s.Exponent, Value: p.Value, Estimate: p.Estimate})
+				query.OwnTotal{Currency: code, Exponent: s.Exponent, Value: p.Value, Estimate: p.Estimate})
 		}
 	}
 	return nil

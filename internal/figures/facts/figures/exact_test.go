@@ -209,7 +209,7 @@ func TestAConvertedTotalHasTheTotalsOfCurrenciesWithoutARate(t *testing.T) {
 	s.apply(`{"id":"y","time":"2026-03-03T10:00:00Z","type":"order.created","order_id":"y",
 		"currency":"JPY","total":"900"}`)
 	s.settle("2026-03-10T12")
-	want := []query.CurrencyTotal{{Currency: "JPY", Exponent: new(0), Value: "900"}}
+	want := []query.OwnTotal{{Currency: "JPY", Exponent: new(0), Value: "900"}}
 	for _, source := range []string{figures.Stream, figures.Facts} {
 		a := s.ask(source, "gmv?convert=true")
 		if show(a) != "EUR 1000" || !reflect.DeepEqual(a.Converted.Totals, want) {

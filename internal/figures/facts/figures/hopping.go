@@ -41,7 +41,11 @@ func (q *question) countHopping(ctx context.Context, reader *Reader) (*reading, 
 	r.series, r.query.Window = map[string]*series{}, q.stored.Name
 	for key, s := range counted {
 		for at, tallies := range s.points {
-			for start := max(read.From, at.To-size); start <= at.From && (read.To == 0 || start < starts.To); start += hop {
+			last := at.From
+			if starts.To != 0 {
+				last = min(last, starts.To-1)
+			}
+			for start := max(read.From, at.To-size); start <= last; start += hop {
 				into := r.tallies(s.labels, facts.Period{From: start, To: start + size})
 				for i, c := range tallies {
 					into[i].merge(c, terms[i])

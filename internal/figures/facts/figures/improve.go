@@ -75,7 +75,8 @@ func (q *question) improvePoints(ctx context.Context, a *query.Answer) {
 		for n := range s.Points {
 			p := &a.Series[i].Points[n]
 			start := p.Start.UnixMilli()
-			if e, ok := points[placeOf(a, s, start)]; ok && start >= loss.Until && (r.covers(start) || e.Count == p.Count) {
+			e, ok := points[placeOf(a, s, start)]
+			if ok && start >= loss.Until && (r.covers(start) || e.Count == p.Count) {
 				takeValues(p, e)
 			}
 		}
@@ -90,7 +91,8 @@ func takeValues(p *query.Point, from query.Point) {
 	p.Value, p.Estimate, p.Count = from.Value, from.Estimate, from.Count
 	p.Quantiles, p.Min, p.Max, p.Top = from.Quantiles, from.Min, from.Max, from.Top
 	if was := p.Previous; was != nil {
-		p.CompareWith(query.Point{Start: was.Start, End: was.End, Value: was.Value, Estimate: was.Estimate, Count: was.Count})
+		p.CompareWith(query.Point{Start: was.Start, End: was.End, Value: was.Value, Estimate: was.Estimate,
+			Count: was.Count})
 	}
 }
 
