@@ -13,7 +13,8 @@
 //	row.go        a row's values, and how they are packed for sorting
 //	money.go      exact arithmetic and rounding
 //
-//	order.go      joins the rows of one order; this and the next seven files are pure
+//	order.go      joins the rows of one order; this and the next eight files are pure
+//	log.go        folds the records of a log into their order
 //	versions.go   merges what overlapping files say about an order
 //	merged.go     counts a workbook's merged cells once
 //	lines.go      an order's lines and their amounts

@@ -131,6 +131,7 @@ const (
 	disputed
 	disputeClosed
 	ignored
+	placing
 )
 
 // stepSpec describes a step.
@@ -163,6 +164,8 @@ func parseStep(name string) step {
 	switch name {
 	case Ignored:
 		return ignored
+	case Placed:
+		return placing
 	case Delivered, Returned:
 		return specNamed(name).step | dispatched
 	}

@@ -82,6 +82,7 @@ const (
 	Delivered  = "delivered" // implies Dispatched
 	Returned   = "returned"
 	Ignored    = "ignored" // not a step: the row is a draft or a test, and is skipped. Also a value of Rows
+	Placed     = "placed"  // only in a log: the record places its order
 
 	DisputeClosed = "dispute_closed" // with the result in the field dispute.outcome
 )

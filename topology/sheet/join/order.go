@@ -65,6 +65,7 @@ func joinOrder(id string, rows []*row, customer func(id string) *row) *order {
 	slices.SortFunc(rows, func(a, b *row) int {
 		return cmp.Or(a.in.number-b.in.number, compareContent(a, b), cmp.Compare(a.digest, b.digest))
 	})
+	rows = foldLog(id, rows)
 	byKind := map[string][]*row{}
 	for _, r := range rows {
 		kind := kindOf(r, rows)

@@ -84,7 +84,7 @@ func (m *Mapping) checkFields() error {
 
 func (m *Mapping) checkStatuses() error {
 	var errs []error
-	names := []string{Ignored}
+	names := []string{Ignored, Placed}
 	for _, s := range stepSpecs {
 		names = append(names, s.name)
 	}
@@ -123,10 +123,7 @@ func (m *Mapping) checkNeeds() error {
 	switch m.kind() {
 	case Orders:
 		errs = append(errs, need("says when the order was placed", "created_at", "order_id", "order_key"))
-		if m.has("time") {
-			errs = append(errs, errors.New("columns.time: use created_at for the time of an order"))
-		}
-		if m.has("amount") {
+		if m.has("amount") && !m.IsLog() {
 			errs = append(errs, errors.New("columns.amount: use total for an order's amount, or items.total for a line's"))
 		}
 	case Lines, Shipments:
