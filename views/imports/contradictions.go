@@ -3,7 +3,6 @@ package imports
 import (
 	"context"
 	"slices"
-	"strings"
 	"time"
 
 	"weir/internal/files/crosscheck"
@@ -90,15 +89,4 @@ func optionsOf(from []crosscheck.Option) (options []Option) {
 		options = append(options, next)
 	}
 	return options
-}
-
-// noteContradictions lists the contradictions among the tables' assumptions, for a command that asks no questions.
-func (s *survey) noteContradictions(tables []Table) {
-	for _, q := range s.questions {
-		for i := range tables {
-			if text, ok := strings.CutPrefix(q.Text, tables[i].Name+": "); ok {
-				tables[i].Assumed = append(tables[i].Assumed, text+" (weir import lists the answers)")
-			}
-		}
-	}
 }

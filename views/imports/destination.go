@@ -54,6 +54,7 @@ type Status struct {
 	KeptDays    int        `json:"kept_days" doc:"how long the metric orders is kept, counted back from the newest event; 0 if it isn't defined"`
 	Demo        bool       `json:"demo" doc:"the data comes from the demo shop of weir up"`
 	TimeZone    string     `json:"time_zone,omitempty" doc:"the shop's time zone"`
+	Currency    string     `json:"currency,omitempty" doc:"the shop's base currency"`
 
 	KeepsImports      bool  `json:"keeps_imports,omitempty" doc:"false for a version that can neither list imports nor compare orders"`
 	OrdersKeptSeconds int64 `json:"orders_kept_seconds,omitempty" doc:"orders.retention, after which an import can't be undone"`

@@ -17,7 +17,8 @@
 //	statuses.go       adds the meanings that --status gives to the mappings
 //	columns.go        names the columns that each field comes from
 //	yaml.go           writes the mappings as the setting tables
-//	tables.go         the same reading for weir connect, replay, mapping try and rules backtest
+//	tables.go         the same reading for weir replay, connect try and rules backtest
+//	propose.go        the same reading for weir connect
 //	events.go         files whose records are events
 //	guesses.go        remembers confirmed guesses, and reads later files with them
 //	plan.go           identifies the files, chooses the import's id, and replaces earlier readings

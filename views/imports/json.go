@@ -1,6 +1,7 @@
 package imports
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -12,19 +13,25 @@ import (
 	"time"
 
 	"weir/topology/event"
+	"weir/topology/event/envelope"
 	"weir/topology/event/infer"
 	"weir/topology/event/jsonfile"
 	"weir/topology/event/provider"
 	"weir/topology/sheet"
+	"weir/topology/sheet/join"
 )
 
 // sampleRecords is how many records decide how a JSON file is read.
 const sampleRecords = 1000
 
 // openJSON returns the tables of a JSON file, or adds it to the files of events. The first reader that fits takes it:
-// the configured sources, a provider's webhooks, or else the one for tables.
+// a mapping of tables that names it, the configured sources, a provider's webhooks, Kafka's envelopes, or else the one
+// for tables.
 func (s *survey) openJSON(ctx context.Context, f File, o Options) ([]*sheet.Table, error) {
-	if o.Parser == nil || hasEvent(ctx, f, o.Parser, sampleRecords) { // weir connect proposes sources for all JSON
+	if tables := namedTables(ctx, f, o.Tables); tables != nil {
+		return tables, nil
+	}
+	if hasEvent(ctx, f, o.Parser, sampleRecords) {
 		s.events = append(s.events, f)
 		return nil, nil
 	}
@@ -36,10 +43,37 @@ func (s *survey) openJSON(ctx context.Context, f File, o Options) ([]*sheet.Tabl
 			return nil, nil
 		}
 	}
+	if slices.ContainsFunc(samples, isFromKafka) {
+		s.addLog(ctx, f, &o.Answers)
+		return nil, nil
+	}
 	return sheet.OpenJSON(ctx, f.Path, f.Name)
 }
 
-// addLog adds a JSON file whose records are events in the shop's own format. If their mapping is in doubt, the records
+// namedTables returns the tables of a JSON file if a mapping names the file and fits one of them, and otherwise nil.
+// Fitting alone isn't enough, because events may have the same fields as an export.
+func namedTables(ctx context.Context, f File, mappings []join.Mapping) []*sheet.Table {
+	namesFile := func(m join.Mapping) bool {
+		m.File, _, _ = strings.Cut(m.File, "!")
+		return m.File != "" && m.Names(f.Name)
+	}
+	if !slices.ContainsFunc(mappings, namesFile) || hasEvent(ctx, f, ownFormat{}, sampleRecords) {
+		return nil
+	}
+	tables, _ := sheet.OpenJSON(ctx, f.Path, f.Name) // the next reader reports the error
+	if !slices.ContainsFunc(tables, func(t *sheet.Table) bool { return len(fitting(t, mappings)) > 0 }) {
+		return nil
+	}
+	return tables
+}
+
+// isFromKafka reports whether a record is in an envelope of Kafka Connect or Debezium, or was printed by kcat -J.
+func isFromKafka(record []byte) bool {
+	_, isEnvelope := envelope.Unwrap(nil, record)
+	return isEnvelope || bytes.HasPrefix(record, []byte(`{"topic":`)) && bytes.Contains(record, []byte(`"tstype":`))
+}
+
+// addLog adds a JSON file whose records only a mapping of sources can read. If that is in doubt, the records
 // are refused with the advice to write one.
 func (s *survey) addLog(ctx context.Context, f File, a *Answers) {
 	f.parser, f.assumed = inferFormat(samplesOf(ctx, f), f.Name, a)
@@ -138,8 +172,8 @@ const sureName = 0.75
 // inferFormat returns a parser for events, with the source of each field. If the samples leave any doubt, it returns
 // nil and the first doubt.
 func inferFormat(samples [][]byte, name string, a *Answers) (Parser, []string) {
-	shape, err := infer.FromRecords(samples, filepath.Base(name), a.Currency)
-	if err != nil {
+	shape, err := infer.From(samples, filepath.Base(name), a.Currency)
+	if err != nil || shape.Preset != "" {
 		return nil, nil
 	}
 	m, doubts := shape.Mapping, slices.Concat(shape.Assumed, shape.Questions)

@@ -97,6 +97,7 @@ func (d destination) Status(ctx context.Context) (*Status, error) {
 		out.Partitions = s.Partitions()
 	}
 	out.TimeZone = s.Catalogue.CurrentShop().Location().String()
+	out.Currency = s.Catalogue.CurrentShop().Currency
 	if orders.CaughtUpAt != nil && metrics.CaughtUpAt != nil && !orders.Partial && !metrics.Partial {
 		if out.CaughtUpAt = orders.CaughtUpAt; metrics.CaughtUpAt.Before(*orders.CaughtUpAt) {
 			out.CaughtUpAt = metrics.CaughtUpAt

@@ -18,7 +18,7 @@ const noStep = "none"
 
 // statusSteps are the meanings that --status can give a value.
 var statusSteps = []string{join.Authorized, join.Paid, join.Failed, join.Voided, join.Dispatched, join.Delivered,
-	join.Returned, join.Cancelled, join.Refunded, join.Disputed, join.Ignored, noStep}
+	join.Returned, join.Cancelled, join.Refunded, join.Disputed, join.Placed, join.Ignored, noStep}
 
 // SetStatus records what a status means, in the form value=step or value=step,step.
 func (a *Answers) SetStatus(text string) error {

@@ -4,12 +4,10 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"iter"
 	"os"
 	"slices"
-	"strings"
 	"time"
 
 	"weir/topology/event/jsonfile"
@@ -116,17 +114,11 @@ func OpenTables(ctx context.Context, paths []string, mappings []join.Mapping, im
 	return r, rest, nil
 }
 
-// tablesAt returns the tables of a file. It has none if it is unreadable, which the reader of events reports. JSON has
-// tables only if a mapping names the file, because events may have the same fields as an export.
+// tablesAt returns the tables of a file. It has none if it is unreadable, which the reader of events reports.
 func tablesAt(ctx context.Context, path string, mappings []join.Mapping) []*sheet.Table {
-	namesFile := func(m join.Mapping) bool {
-		m.File, _, _ = strings.Cut(m.File, "!")
-		return m.File != "" && m.Names(path)
-	}
 	tables, err := sheet.Open(ctx, path, path)
-	if errors.Is(err, sheet.ErrNotTable) && slices.ContainsFunc(mappings, namesFile) &&
-		!hasEvent(ctx, File{Path: path}, ownFormat{}, sampleRecords) {
-		tables, _ = sheet.OpenJSON(ctx, path, path)
+	if errors.Is(err, sheet.ErrNotTable) {
+		return namedTables(ctx, File{Path: path, Name: path}, mappings)
 	}
 	return tables
 }
@@ -144,54 +136,4 @@ func (r *TableReader) Next() (jsonfile.Record, error) {
 func (r *TableReader) Close() {
 	r.stop()
 	_ = r.joined.Close() // at worst, a temporary file stays
-}
-
-// Proposal is what weir connect learns from the tables among its files.
-type Proposal struct {
-	Understanding
-	Used    []string          // paths of the files that the mapping reads
-	Events  []string          // paths of the files whose records may be events
-	LeftOut []string          // paths of the tables that hold no orders or payments
-	Records []jsonfile.Record // the first events
-}
-
-const proposalEvents = 5000
-
-// Propose finds mappings for the tables among the files. It gives each open question its most likely answer.
-func Propose(ctx context.Context, paths []string, answers Answers) (*Proposal, error) {
-	p := &Proposal{}
-	var files []File
-	for _, path := range paths {
-		if isRereadable(path) {
-			files = append(files, File{Path: path, Name: path, isOptional: true})
-		}
-	}
-	o := Options{Answers: answers, Progress: func(Progress) {}}
-	s, err := newSurvey(ctx, files, o, true)
-	if err != nil {
-		return nil, err
-	}
-	for _, path := range paths {
-		switch isFile := func(f File) bool { return f.Path == path }; {
-		case !isRereadable(path) || slices.ContainsFunc(s.events, isFile):
-			p.Events = append(p.Events, path)
-		case s.isUsed[path]:
-			p.Used = append(p.Used, path)
-		default:
-			p.LeftOut = append(p.LeftOut, path)
-		}
-	}
-	p.Tables, s.events = s.describe(ctx), nil
-	s.noteContradictions(p.Tables)
-	if p.Mapping, err = s.yaml(); err != nil || len(p.Used) == 0 {
-		return p, err
-	}
-	err = p.read(ctx, s, o, time.Now())
-	if err == nil && p.Preview.Events == 0 {
-		err = fmt.Errorf("%s: %w", p.Used[0], p.Obstacle())
-	}
-	if err == nil {
-		p.Records, err = p.firstEvents(ctx, proposalEvents)
-	}
-	return p, errors.Join(err, p.Close())
 }

@@ -28,9 +28,11 @@ type Options struct {
 	Answers
 	Tables   []join.Mapping // the setting `tables`; a table that none of them fits is detected
 	ShopZone string         // for detected tables' times that name no zone; empty means UTC
-	Parser   Parser         // for files of events; nil means weir's own format
-	TempDir  string         // for sorting; empty means the system's
-	Progress func(Progress) // may be nil
+	// ShopCurrency is what a symbol such as $ means, if it can. It may be empty.
+	ShopCurrency string
+	Parser       Parser         // for files of events; nil means weir's own format
+	TempDir      string         // for sorting; empty means the system's
+	Progress     func(Progress) // may be nil
 	// To, if set, is the weir that the files are for. It supplies the shop's zone, confirmed guesses and the outlook.
 	To Destination
 	// target, if set, takes the place of To.
@@ -62,6 +64,7 @@ func Understand(ctx context.Context, files []File, o Options) (*Understanding, e
 		return nil, err
 	}
 	o.ShopZone = cmp.Or(past.status.TimeZone, o.ShopZone)
+	o.ShopCurrency = cmp.Or(past.status.Currency, o.ShopCurrency)
 	o.partitions = past.status.Partitions
 	u, err := understand(ctx, files, o, past)
 	if err != nil || u.plan == nil || !u.plan.isRetimed || u.answers.TimeZone != "" {
@@ -411,7 +414,7 @@ func newSurvey(ctx context.Context, files []File, o Options, assume bool) (*surv
 	}
 	p, err := detect.Propose(ctx, unknown, detect.Answers{Currency: o.Currency, DateOrder: o.DateOrder,
 		DecimalMark: o.DecimalMark, TimeZone: o.TimeZone, Money: o.Money, Columns: o.Columns, Assume: assume,
-		ShopZone: o.ShopZone})
+		ShopZone: o.ShopZone, ShopCurrency: o.ShopCurrency, Accept: o.Accept})
 	if err != nil {
 		return nil, err
 	}
@@ -425,7 +428,7 @@ func newSurvey(ctx context.Context, files []File, o Options, assume bool) (*surv
 			r.LeftOut = "its records are events; save them as a file of their own to import them"
 		case r.IsEvents && !isCSV:
 			r.LeftOut = "its rows are events; save the sheet as CSV to import them"
-		case r.IsEvents || (r.LeftOut != "" || r.IsUnsure) && isCSV && o.Parser != nil && hasEvent(ctx, f, o.Parser, 1):
+		case r.IsEvents || (r.LeftOut != "" || r.IsUnsure || r.IsLog) && isCSV && hasEvent(ctx, f, o.Parser, 1):
 			p.Questions = slices.DeleteFunc(p.Questions, func(q detect.Question) bool { return q.Table == r.Table.Name })
 			s.events = append(s.events, f)
 			continue

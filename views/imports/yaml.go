@@ -29,7 +29,7 @@ func (s *survey) yaml() (string, error) {
 		for _, m := range mappings {
 			if !isAlike {
 				m.File = patternEscaper.Replace(filepath.Base(s.readings[i].Table.Name))
-			} else if t := s.readings[i].Table; t.IsJSON && m.File == "" { // see tablesAt
+			} else if t := s.readings[i].Table; t.IsJSON && m.File == "" { // see namedTables
 				m.File = "*" + patternEscaper.Replace(filepath.Ext(t.Name))
 			}
 			if !slices.ContainsFunc(all, func(known join.Mapping) bool { return reflect.DeepEqual(known, m) }) {

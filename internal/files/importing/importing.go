@@ -46,6 +46,7 @@ func (l Local) Import(ctx context.Context, run *imports.Command, paths []string,
 	run.Tables, run.Parser = l.Tables, &sources
 	shop := l.Shop.Settings()
 	run.ShopZone = shop.Location().String() // a weir that has run before may have stored another
+	run.ShopCurrency = shop.Currency
 	if to.URL = ""; !run.IsDryRun {
 		if to.URL, err = l.importServer(ctx); err != nil {
 			return err
