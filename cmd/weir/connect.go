@@ -34,6 +34,8 @@ type connection struct {
 	isEmbedded bool     // whether the cluster is the embedded broker of weir up
 	samples    []connect.Samples
 	doubts     []string // about the figures of the samples
+	// otherSums is what the sources would make of files that need a mapping of tables. It is nil if they need none.
+	otherSums *imports.Report
 	*connect.Proposal
 }
 
@@ -89,6 +91,9 @@ func (c *connection) run(ctx context.Context, topics, files []string) error {
 	if c.Proposal, err = connect.Propose(&c.Config, c.samples, c.answers.Currency); err != nil {
 		return err
 	}
+	if err := c.compare(ctx); err != nil {
+		return err
+	}
 	if err := c.printSources(); err != nil {
 		return err
 	}
@@ -103,10 +108,11 @@ func (c *connection) run(ctx context.Context, topics, files []string) error {
 	return c.save(ctx)
 }
 
-// readFiles finds mappings for the tables, and samples the first records of the other files. The mapping proposed for
-// those applies to a canonical topic, because weir replay sends the records there.
+// readFiles reads the files as weir import does. It also samples those whose records could come from a topic.
 func (c *connection) readFiles(ctx context.Context, names []string) (err error) {
-	if c.tables, err = imports.Propose(ctx, names, c.answers); err != nil {
+	shop := c.Shop.Settings()
+	o := imports.Options{Answers: c.answers, ShopZone: shop.Location().String(), ShopCurrency: shop.Currency}
+	if c.tables, err = imports.Propose(ctx, names, o); err != nil {
 		return err
 	}
 	if names = slices.Concat(c.tables.Events, c.tables.LeftOut); len(names) == 0 {
@@ -116,15 +122,48 @@ func (c *connection) readFiles(ctx context.Context, names []string) (err error) 
 	for _, s := range samples {
 		if !slices.Contains(c.tables.LeftOut, s.Name) || s.IsOptionalStream() {
 			c.samples = append(c.samples, s)
-			c.tables.Tables = slices.DeleteFunc(c.tables.Tables, func(t imports.Table) bool { return t.Name == s.Name })
+			c.tables.Tables = slices.DeleteFunc(c.tables.Tables, func(t imports.Table) bool {
+				return t.Name == s.Name && t.Omitted != ""
+			})
 		}
 	}
 	return err
 }
 
+// isRead reports whether the mapping of tables reads a file.
+func (c *connection) isRead(name string) bool { return slices.Contains(c.tables.Used, name) }
+
+// compare reads the files with the proposed sources too. If that gives the same orders and sums, they need no mapping
+// of tables. Otherwise that mapping reads them, and the sources are only for topics.
+func (c *connection) compare(ctx context.Context) error {
+	c.Apply(&c.Config)
+	isBoth := func(l connect.Look) bool { return l.Omitted == nil && c.isRead(l.Name) }
+	if !slices.ContainsFunc(c.Looks, isBoth) {
+		return nil
+	}
+	sources, err := ingest.LoadSources(&c.Config)
+	if err != nil {
+		return err
+	}
+	sums, isSame, err := c.tables.ReadBy(ctx, &sources)
+	switch {
+	case ctx.Err() != nil:
+		return ctx.Err()
+	case err != nil: // such as a table among the files, which no source reads
+		c.otherSums = new(imports.Report)
+	case c.tables.Preview.Events == 0:
+		c.tables = new(imports.Proposal)
+	case isSame:
+		c.Looks = slices.DeleteFunc(c.Looks, func(l connect.Look) bool { return l.Omitted != nil && c.isRead(l.Name) })
+		c.tables.Mapping, c.tables.Tables, c.tables.Records = "", nil, nil
+	default:
+		c.otherSums = sums
+	}
+	return nil
+}
+
 // try applies the proposed mappings to the samples and prints the resulting events.
 func (c *connection) try() error {
-	c.Apply(&c.Config)
 	sources, err := ingest.LoadSources(&c.Config)
 	if err != nil {
 		return err
@@ -133,18 +172,25 @@ func (c *connection) try() error {
 	if own, err := sources.OwnFormat(); err == nil && len(c.tables.Records) > 0 {
 		supply.Try(&connect.Look{Samples: connect.Samples{Records: c.tables.Records}}, &own, nil)
 	}
-	hasSamples := false
+	ofTopics := supply // what the sources read
+	if c.otherSums != nil {
+		ofTopics = connect.NewSupply()
+	}
+	hasSamples, hasOthers := false, false
 	for _, s := range c.Looks {
 		if s.Omitted != nil || s.IsTable() {
 			continue
 		}
-		hasSamples = true
+		hasSamples, hasOthers = true, hasOthers || !c.isRead(s.Name)
 		only, err := sources.Only(s.Topic)
 		if err != nil {
 			return err
 		}
 		report := &trialReport{show: 1, report: c.out}
-		trial := supply.Try(&s, &only, func(r *connect.Placed, isFirst bool) {
+		if ofTopics != supply && !c.isRead(s.Name) {
+			supply.Try(&s, &only, nil)
+		}
+		trial := ofTopics.Try(&s, &only, func(r *connect.Placed, isFirst bool) {
 			if !errors.Is(r.Cause, event.ErrIgnored) { // an ignored record would be a poor example
 				report.add(s.Name, r, isFirst)
 			}
@@ -154,18 +200,44 @@ func (c *connection) try() error {
 		}
 		fmt.Fprintln(c.out)
 	}
-	if err := c.printUnusable(supply); err != nil || !hasSamples { // tables have a preview of their own
+	if err := c.printUnusable(supply); err != nil {
 		return err
 	}
-	c.doubts = append(supply.Doubts(c.Proposal), c.Misplaced(&sources)...)
-	return c.printFigures(supply.Figures())
+	c.doubts = c.tables.Asked()
+	if hasSamples {
+		c.doubts = append(c.doubts, c.doubtSources(append(ofTopics.Doubts(c.Proposal), c.Misplaced(&sources)...))...)
+	}
+	switch {
+	case hasOthers:
+		return c.printFigures("The sample gives", supply.Figures())
+	case len(c.tables.Used) > 0:
+		return c.printFigures("The files give", connect.FiguresOf(c.tables))
+	}
+	return nil
 }
 
-// printFigures prints the orders and Sales that the samples would give.
-func (c *connection) printFigures(f connect.SampleFigures) error {
+// doubtSources returns the doubts about the sources. If these don't read the files, it says so first.
+func (c *connection) doubtSources(doubts []string) []string {
+	if c.otherSums == nil {
+		return doubts
+	}
+	for i, doubt := range doubts {
+		doubts[i] = "for a topic only: " + doubt
+	}
+	sums := []string{spelling.Count(c.otherSums.Orders, "order")}
+	for _, s := range c.otherSums.Money {
+		sums = append(sums, event.FormatMoney(s.InFiles, s.Currency)+" "+s.Kind)
+	}
+	return slices.Insert(doubts, 0, "the figures come from the setting tables, which reads each file as a whole. The "+
+		"mapping under sources reads one record at a time, and would give "+strings.Join(sums, ", ")+" instead. "+
+		"Correct it before you use it for a topic")
+}
+
+// printFigures prints the orders and Sales that the files or samples would give.
+func (c *connection) printFigures(subject string, f connect.SampleFigures) error {
 	sum := func(amounts []string) string { return cmp.Or(strings.Join(amounts, ", "), "0") }
 	w := aligned(c.out)
-	fmt.Fprintln(w, "The sample gives these figures; compare them with your own:")
+	fmt.Fprintln(w, subject+" these figures; compare them with your own:")
 	fmt.Fprintf(w, "  Orders\t%d (%d paid, %d cancelled)\n", f.Orders, f.Paid, f.Cancelled)
 	fmt.Fprintf(w, "  Order totals\t%s\n", sum(f.Totals))
 	fmt.Fprintf(w, "  Refunds\t%s\n", sum(f.Refunds))
@@ -205,6 +277,7 @@ func (c *connection) printSources() error {
 	}
 	for _, look := range c.Looks {
 		switch {
+		case look.Omitted != nil && c.isRead(look.Name):
 		case errors.Is(look.Omitted, connect.ErrSameKind):
 			fmt.Fprintf(c.err,
 				"%s has the same kind of events as an earlier file; run weir connect separately for each\n",
@@ -213,6 +286,8 @@ func (c *connection) printSources() error {
 			fmt.Fprintf(c.err, "%s was skipped: %s\n", env.Printable(look.Name), strings.TrimSpace(look.Omitted.Error()))
 		case look.Provider != "":
 			fmt.Fprintf(c.out, "%s contains webhooks that match the preset %s\n\n", env.Printable(look.Name), look.Provider)
+		case c.otherSums != nil && c.isRead(look.Name):
+			c.printShape("As a topic, "+look.Name, look.Shape)
 		default:
 			c.printShape(look.Name, look.Shape)
 		}
@@ -336,7 +411,7 @@ func (c *connection) printNext(ctx context.Context) error {
 		var read []string
 		for _, name := range c.files {
 			isRead := func(l connect.Look) bool { return l.Name == name && l.Omitted == nil && !l.IsTable() }
-			if slices.Contains(c.tables.Used, name) || slices.ContainsFunc(c.Looks, isRead) {
+			if c.isRead(name) || slices.ContainsFunc(c.Looks, isRead) {
 				read = append(read, spelling.ShellWord(name))
 			}
 		}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
+	"weir/topology/internal/payload"
 	"weir/topology/spelling"
 )
 
@@ -104,6 +105,8 @@ const maxPathBytes = 200
 func flatten(path string, value []byte, depth int, cell func(path, text string), list func(path string, array []byte)) {
 	switch c := value[0]; {
 	case c == 'n' || depth > maxDepth || len(path) > maxPathBytes:
+	case bytes.HasPrefix(value, []byte(`"{`)) && payload.Embedded(value)[0] == '{': // such as an outbox's payload
+		flatten(path, payload.Embedded(value), depth+1, cell, list)
 	case c == '{':
 		for name, member := range members(value) {
 			if slices.Contains(typeNames, name) {

@@ -16,6 +16,7 @@ import (
 	"weir/topology/event/infer"
 	"weir/topology/spelling"
 	"weir/topology/table"
+	"weir/views/imports"
 )
 
 // SampleFigures are the figures that the samples would give, for the user to compare with the shop's own.
@@ -60,6 +61,18 @@ func (s *Supply) Figures() SampleFigures {
 	}
 	f.Totals, f.Refunds, f.Sales = inEachCurrency(totals), inEachCurrency(refunds), inEachCurrency(sales)
 	return f
+}
+
+// FiguresOf returns the figures of whole files, as weir import shows them.
+func FiguresOf(p *imports.Proposal) SampleFigures {
+	sums := map[string]map[string]int64{"ordered": {}, "captured": {}, "refunded": {}, "sales": {}}
+	for _, s := range slices.Concat(p.Preview.Money, p.Sales) {
+		sums[s.Kind][s.Currency] = s.InFiles
+	}
+	paid, cancelled := p.Counts()
+	return SampleFigures{Orders: int(p.Preview.Orders), Paid: int(paid), Cancelled: int(cancelled),
+		Totals: inEachCurrency(sums["ordered"]), Refunds: inEachCurrency(sums["refunded"]),
+		Sales: inEachCurrency(sums["sales"])}
 }
 
 // count notes what kind of order one is.

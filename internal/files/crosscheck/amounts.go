@@ -38,6 +38,7 @@ func (t *table) amounts() []*column {
 	}
 	found := t.matching(func(c *column) bool {
 		if !c.isNumeric() || c == t.field("items.quantity") || c.isTime() ||
+			c.meaning == "shipping" && c.mostly(detect.IsSerial) ||
 			!slices.ContainsFunc(c.parsed(), func(n float64) bool { return n > 0 || n < 0 }) {
 			return false
 		}

@@ -36,7 +36,7 @@ type column struct {
 var namedRate = regexp.MustCompile(`\d+(?:[.,]\d+)?\s*%`)
 
 func newColumn(t *table, name string, index int, isRead bool) *column {
-	title := t.Title(index)
+	title := detect.Title(t.Table.Table, index)
 	if bare := namedRate.ReplaceAllString(title, " "); detect.Meaning(bare) == "tax" {
 		title = bare
 	}

@@ -97,6 +97,9 @@ var checks = []check{
 	{"zone", (*table).checkZone, nil},
 }
 
+// checksOfLogs are the checks that hold for a log. Package join compares the records of one order with each other.
+var checksOfLogs = []string{"total", "shipping", "tax", "discount", "lines", "cents", "currency", "zone"}
+
 // Kinds returns the kinds of contradictions.
 func Kinds() (kinds []string) {
 	for _, c := range checks {
@@ -185,6 +188,9 @@ func (s *Tables) Questions(open []Question) (all []Question) {
 		for _, t := range s.all {
 			isOpen := func(subject string) bool {
 				return slices.Contains(asked[t.shape], subject) || slices.Contains(flags, subject)
+			}
+			if t.isLog && !slices.Contains(checksOfLogs, c.kind) {
+				continue
 			}
 			if len(t.rows) == 0 || slices.Contains(s.answers.Accept, c.kind) || isOpen(c.kind) ||
 				slices.ContainsFunc(c.after, isOpen) || t.isProven() && (c.kind == "empty" || c.kind == "cents") {

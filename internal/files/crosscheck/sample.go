@@ -22,6 +22,7 @@ const (
 // table is a sample of the rows that a table's main mapping takes: its orders, lines or payments.
 type table struct {
 	isIDOpen bool // the detector asks for the order id, so the mapping's is provisional
+	isLog    bool // if so, the sample has one record of each order
 
 	Table
 	set     *Tables
@@ -57,6 +58,10 @@ func newTable(from Table, set *Tables) *table {
 		})
 	}
 	read := t.m.Reads(from.Header)
+	if t.isLog = t.m.IsLog(); t.isLog {
+		t.m.Columns = maps.Clone(t.m.Columns)
+		t.m.Columns["created_at"] = cmp.Or(t.m.Columns["created_at"], t.m.Columns["time"])
+	}
 	for _, m := range slices.Concat(from.Mappings[:i], from.Mappings[i+1:]) {
 		read = append(read, m.Reads(from.Header)...)
 	}
@@ -125,8 +130,30 @@ func (t *table) sample(ctx context.Context, budget int) error {
 	}
 	t.Sample, t.rows, t.total = s, s.Rows, s.Total
 	t.scale = float64(t.total) / float64(max(1, len(t.rows)))
-	t.orders = t.groups(s.Order)
+	if t.orders = t.groups(s.Order); t.isLog {
+		t.keepOneRecord()
+	}
 	return nil
+}
+
+// keepOneRecord keeps the first record of each order that has an amount, since the others would look like its lines.
+func (t *table) keepOneRecord() {
+	at, amount := t.chosen("time"), t.chosen(t.amountField())
+	var kept [][]string
+	for n, rows := range t.orders {
+		first := rows[max(0, slices.IndexFunc(rows, func(i int) bool { return amount.cell(i) != "" }))]
+		t.orders[n] = nil
+		for _, i := range rows {
+			if i == first || at.cell(i) == at.cell(first) && t.field("items.product_id").varies([]int{i, first}) {
+				t.orders[n], kept = append(t.orders[n], len(kept)), append(kept, t.rows[i])
+			}
+		}
+	}
+	t.rows = kept
+	for _, c := range t.columns {
+		c.numbers, c.times = nil, nil
+	}
+	t.allAmounts = nil
 }
 
 // sampleRefunds samples the refunds among a guess's orders, if they take their time from the orders' column.

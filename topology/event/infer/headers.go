@@ -19,6 +19,28 @@ func NameScore(name, field string) float64 {
 // IsEventName reports whether text identifies an event type without further context, as order_placed does.
 func IsEventName(text string) bool { return isEventName(text) }
 
+// EventType returns the type that an event's name stands for, or 0, and the stream that its noun belongs to, or "".
+func EventType(name string) (t event.Type, stream string) {
+	if slices.Equal(wordsOf(name), []string{"purchase"}) {
+		return event.OrderCreated, "order"
+	}
+	return heed(typeOf(spaced(name), "order"), name, "order"), streamOfName(spaced(name))
+}
+
+// MayChangeSales reports whether an event's name has a word for money or for a setback.
+func MayChangeSales(name string) bool {
+	return namesPayment(name) || HasAny(wordsOf(spaced(name)), setbackWords+" "+moneyWords)
+}
+
+// moneyWords are the words in a type that suggest it would change Sales.
+const moneyWords = `payment paid pay refund refunded charge charged credit credited reversed billed return returned
+	deleted removed added adjusted discount amount price`
+
+// IsWrapper reports whether an object of this name only wraps a record, and says nothing about it.
+func IsWrapper(name string) bool {
+	return slices.Contains(wrappers, spelling.Fold(name)) && streamOf(spelling.Fold(name)) == ""
+}
+
 // Results of TimeField that aren't a step in an order's life.
 const (
 	AnyTime   = ""      // the name says no more than "date"

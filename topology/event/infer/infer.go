@@ -42,19 +42,11 @@ func ofPreset(preset string, samples [][]byte, currency string) *Shape {
 	return shape
 }
 
-// FromRecords is like From, but always proposes a mapping instead of a preset, so it reports all of its assumptions.
-// It is for a complete file, so it keeps to one event per record, with the ids that earlier imports gave them.
-func FromRecords(samples [][]byte, name, currency string) (*Shape, error) {
-	g := &guess{table: newTable(samples), chosen: map[string]*column{}, currency: currency, name: name}
-	return g.infer()
-}
-
 // inferTopic proposes a mapping for a topic. Reconcile passes decided to override the inferred event types. Its keys
 // are values of the type column, and a type of 0 ignores those records. If the topic has no type column, the key ""
 // sets the type of all records.
 func inferTopic(samples [][]byte, name, currency string, decided map[string]event.Type) (*Shape, error) {
-	g := &guess{table: newTable(samples), chosen: map[string]*column{}, currency: currency, name: name, isTopic: true,
-		decided: decided}
+	g := &guess{table: newTable(samples), chosen: map[string]*column{}, currency: currency, name: name, decided: decided}
 	shape, err := g.infer()
 	if err == nil && g.isUnclear {
 		err = errUnclear
@@ -78,14 +70,11 @@ func (g *guess) infer() (*Shape, error) {
 	}
 	g.isTranslated = g.lacksCommonNames()
 	g.stream = g.detectStream(name)
-	g.topicType = typeOfTopic(name)
-	if g.isTopic {
-		named := typeOfTopic(spaced(name))
-		if named == 0 && !g.isChange() { // a table called paid_orders still has orders
-			named = typeOfTopic(verbLast(name))
-		}
-		g.topicType = cmp.Or(g.decided[""], heed(named, name, ""))
+	named := typeOfTopic(spaced(name))
+	if named == 0 && !g.isChange() { // a table called paid_orders still has orders
+		named = typeOfTopic(verbLast(name))
 	}
+	g.topicType = cmp.Or(g.decided[""], heed(named, name, ""))
 	if g.topicType != 0 {
 		g.stream = streamOf(g.topicType.Stream())
 	}
@@ -99,9 +88,9 @@ func (g *guess) infer() (*Shape, error) {
 		return &g.shape, g.eventsOfRows()
 	}
 	isNamed := g.isShop
-	g.isShop = g.isShop || g.isTopic && g.hasOrderAndAmount()
+	g.isShop = g.isShop || g.hasOrderAndAmount()
 	g.types()
-	if g.isTopic && g.chosen["type"] != nil {
+	if g.chosen["type"] != nil {
 		g.findOutcomes()
 		g.approvalsArePayments()
 		g.createdRefundsAreRefunds()
@@ -128,7 +117,7 @@ func (g *guess) infer() (*Shape, error) {
 	g.mapOutcomes()
 	g.askAboutRefunds()
 	g.explainTime()
-	g.shape.Mapping.Unwrap = g.isTopic && slices.ContainsFunc(g.columns, (*column).looksEnveloped)
+	g.shape.Mapping.Unwrap = slices.ContainsFunc(g.columns, (*column).looksEnveloped)
 	if g.ofOutbox {
 		g.readOnlyInserts()
 	}
@@ -158,7 +147,6 @@ type guess struct {
 	decided   map[string]event.Type // see inferTopic
 	isUnclear bool                  // nothing says what the records are, so they can't be mapped
 
-	isTopic      bool // more records will follow, which the samples may not show
 	ofOutbox     bool // the records are changes to an outbox table
 	isTranslated bool // the names of the topic, arrays and later times are translated too
 }

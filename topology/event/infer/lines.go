@@ -18,7 +18,7 @@ func (g *guess) lines() {
 	}
 	lists := g.lists()
 	slices.SortStableFunc(lists, func(a, b string) int { return strings.Count(a, every) - strings.Count(b, every) })
-	if placed := slices.IndexFunc(lists, g.isOfPlacedOrders); g.isTopic && placed > 0 {
+	if placed := slices.IndexFunc(lists, g.isOfPlacedOrders); placed > 0 {
 		lists = slices.Insert(lists, 0, lists[placed])
 	}
 	for _, list := range lists {

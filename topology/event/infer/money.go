@@ -33,7 +33,7 @@ func (g *guess) money() {
 		c, sure := g.find(field, "")
 		price := slices.IndexFunc(g.columns, g.isUnitPrice)
 		var computed *column
-		if c == nil && field == "total" && g.fields[field] && g.isTopic {
+		if c == nil && field == "total" && g.fields[field] {
 			computed = g.computeTotal()
 		}
 		switch {
@@ -46,7 +46,7 @@ func (g *guess) money() {
 			g.assume("no " + field + " is mapped: " + c.path + " looks like a unit price, and " +
 				"the records have a quantity too. If it is the full price, map it yourself (" + field + ")")
 		default:
-			if field == "total" && g.isTopic {
+			if field == "total" {
 				c = g.checkTotal(c)
 			}
 			g.take(field, c, sure)

@@ -55,11 +55,7 @@ const (
 
 // typeOfValue returns the event type for a value of the type's column, or 0. The stream is that of a bare verb.
 func (g *guess) typeOfValue(c *column, value, stream string) event.Type {
-	name := value
-	if g.isTopic {
-		name = spaced(value)
-	}
-	return g.heed(g.typeOfVerb(c, name, stream), value, stream)
+	return g.heed(g.typeOfVerb(c, spaced(value), stream), value, stream)
 }
 
 // typeOfVerb is like typeOfValue, but doesn't look for words that contradict the verb.
@@ -171,7 +167,7 @@ func (g *guess) dropUselessType() {
 // transactionKind returns the column that tells refunds from charges in a topic of payments, or nil.
 func (g *guess) transactionKind() *column {
 	for _, c := range g.columns {
-		if g.isTopic && g.stream == "payment" && c.list == "" && len(c.in) == g.records &&
+		if g.stream == "payment" && c.list == "" && len(c.in) == g.records &&
 			HasAny(wordsOf(c.last), "type kind operation") && slices.ContainsFunc(c.sortedValues(), isOfRefunds) {
 			return c
 		}
@@ -191,7 +187,7 @@ func (g *guess) askAboutRefunds() {
 		isKind := HasAny(wordsOf(c.last), "type kind operation status state") && len(g.recordsOf(isRefund)) == 0 &&
 			slices.ContainsFunc(c.sortedValues(), isOfRefunds)
 		_, isNested := g.shape.Mapping.Each[c.list]
-		if g.isTopic && (isAmount || isKind) && !isRead(c) && !isNested && !isOfRefunds(g.name) {
+		if (isAmount || isKind) && !isRead(c) && !isNested && !isOfRefunds(g.name) {
 			g.ask(strings.TrimPrefix(c.list+"."+c.path, ".") + " seems to report refunds, but the mapping " +
 				"doesn't read it. If it does, map them to payment.refunded")
 			return
@@ -336,7 +332,7 @@ func (g *guess) mapOutcomes() {
 // Each of them then implies the order, like a row.
 func (g *guess) isStateLog() bool {
 	state := g.stateColumn()
-	if !g.isTopic || g.stream != "order" || state == nil {
+	if g.stream != "order" || state == nil {
 		return false
 	}
 	isPlaced, isWaiting, isLater := false, false, false

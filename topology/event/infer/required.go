@@ -55,7 +55,7 @@ func (g *guess) orderID() (*column, float64) {
 	if c != nil && g.chosen["type"] != nil && slices.ContainsFunc(c.names, isOfOrder) {
 		return c, sure // a plain id column would be the event id
 	}
-	if c != nil && g.isTopic && c.names[len(c.names)-1] == "orderid" {
+	if c != nil && c.names[len(c.names)-1] == "orderid" {
 		return c, sure // however deep it is
 	}
 
@@ -66,7 +66,7 @@ func (g *guess) orderID() (*column, float64) {
 	case id.role == roleSubject && c == nil && g.isShop && !hasOrders:
 		return id, byValues // it may as well be the payment's
 	case !hasOrders || id.path == "$key" && (c != nil && c != id || !g.isShop):
-	case g.isTopic && id.names[len(id.names)-1] == roleID && g.chosen["type"] != nil: // the event's id
+	case id.names[len(id.names)-1] == roleID && g.chosen["type"] != nil: // the event's id
 		return cmp.Or(c, id), max(sure, byValues)
 	default:
 		return id, 0.8
@@ -80,7 +80,7 @@ func (g *guess) id() {
 	c, sure := g.find("id", "")
 	if own := g.withRole(roleID); own != nil {
 		c, sure = own, 1
-	} else if g.isTopic && (g.chosen["type"] != nil || g.topicType != 0) &&
+	} else if (g.chosen["type"] != nil || g.topicType != 0) &&
 		(c == g.chosen["order_id"] || c == g.chosen["payment_id"]) {
 		c, sure = g.bestBy((*column).eventIDScore, "id", "") // the order's or payment's next event repeats its id
 	}
@@ -98,7 +98,7 @@ func (g *guess) id() {
 			parts = append(parts, asTemplate(c.path))
 		}
 	}
-	if t := g.shape.Mapping.Constants["type"]; g.isTopic && g.topicType != 0 && t != "" && len(parts) > 0 {
+	if t := g.shape.Mapping.Constants["type"]; g.topicType != 0 && t != "" && len(parts) > 0 {
 		parts = slices.Insert(parts, 0, t) // the order's other topics may give the same parts
 	}
 	if c := g.chosen["amount"]; g.shape.Mapping.NegativeAmounts != "" && len(c.in) == g.records {
@@ -108,7 +108,7 @@ func (g *guess) id() {
 		parts = []string{"{" + g.chosen["time"].path + "}"}
 	}
 	source := strings.Join(parts, ":")
-	if c := g.chosen["amount"]; g.isTopic && c != nil && g.chosen["time"].path == kafkaTime {
+	if c := g.chosen["amount"]; c != nil && g.chosen["time"].path == kafkaTime {
 		source += ":{" + c.path + "} | " + source // without a time, only that distinguishes partial refunds
 	}
 	g.shape.Mapping.Fields["id"] = source

@@ -120,7 +120,7 @@ func (g *guess) unseenTypes() {
 		}
 		isVerb := func(word string) bool { return streamOf(word) == "" && meaning(word, stream) != 0 }
 		before := words[:len(words)-1]
-		if g.isTopic && (HasAny(before, contraryWords) || slices.ContainsFunc(before, isVerb)) {
+		if HasAny(before, contraryWords) || slices.ContainsFunc(before, isVerb) {
 			continue // ORDER_PAID_SUCCESS is no model for ORDER_PAID_DISPUTED
 		}
 		for _, state := range rareStates[stream] {

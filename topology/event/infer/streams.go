@@ -12,7 +12,7 @@ func (g *guess) products() error {
 		g.take("name", c, 1)
 		return nil
 	}
-	if g.isTopic && g.hasOrderAndAmount() {
+	if g.hasOrderAndAmount() {
 		return errors.New("its name suggests products, but its records are about orders")
 	}
 	return ErrForeign

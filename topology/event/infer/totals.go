@@ -13,7 +13,7 @@ func (g *guess) carries(c *column, field string) bool {
 	var records []int
 	switch field {
 	case "total":
-		if g.isTopic && g.records > 1 && c.isAlwaysZero() {
+		if g.records > 1 && c.isAlwaysZero() {
 			return false // a later step fills it in
 		}
 		records = g.recordsOf(func(t event.Type) bool { return t == event.OrderCreated })

@@ -98,7 +98,7 @@ func (g *guess) typeColumn() (best *column, sure float64) {
 	if best == nil || sure < minScore {
 		best, sure = cmp.Or(g.eventNames(), g.stateAsType(), g.paymentOutcome()), byValues
 	}
-	if best != nil && g.isState(best) && (g.isDecidedByTopic() || g.isTopic && g.topicType == event.OrderCreated) {
+	if best != nil && g.isState(best) && (g.isDecidedByTopic() || g.topicType == event.OrderCreated) {
 		return nil, 0
 	}
 	return best, sure
@@ -115,7 +115,7 @@ func namesShopEvent(value string) bool {
 func (g *guess) namedTypes() *column {
 	for _, c := range g.columns {
 		isType := c.list == "" && len(c.steps) <= 2 && g.inMost(c) && !g.isState(c) && c.nameScore("type") > clearName
-		if g.isTopic && isType && slices.ContainsFunc(c.sortedValues(), namesShopEvent) {
+		if isType && slices.ContainsFunc(c.sortedValues(), namesShopEvent) {
 			return c
 		}
 	}
@@ -130,7 +130,7 @@ func (g *guess) paymentOutcome() *column {
 			return g.typeOfValue(c, textOf(value), g.stream) != 0 ||
 				HasAny(wordsOf(value), approvedWords+" "+contraryWords) || isOfRefunds(value)
 		}
-		if g.isTopic && g.stream == "payment" && g.inMost(c) &&
+		if g.stream == "payment" && g.inMost(c) &&
 			(isSuccessFlag(c) || g.isState(c) && slices.ContainsFunc(c.sortedValues(), isKnown)) {
 			return c
 		}
@@ -140,7 +140,7 @@ func (g *guess) paymentOutcome() *column {
 
 // constantType gives all records the type that the topic's name says, or else the usual one of their stream.
 func (g *guess) constantType() {
-	isContrary := g.isTopic && heed(event.OrderCreated, g.name, "") == 0
+	isContrary := heed(event.OrderCreated, g.name, "") == 0
 	g.isUnclear = isContrary && g.topicType == 0 && (g.stream == "order" || g.stream == "payment")
 	if g.stream == "payment" && g.topicType != event.PaymentRefunded && isOfRefunds(g.name) {
 		g.shape.Mapping.Constants["type"] = event.PaymentRefunded.String()

@@ -108,13 +108,8 @@ func heed(t event.Type, name, stream string) event.Type {
 	return t
 }
 
-// heed is like the function, but leaves the records of a file as earlier imports read them, unless that counted a
-// failure as money.
+// heed is like the function, and also minds the name of the topic.
 func (g *guess) heed(t event.Type, value, stream string) event.Type {
-	isMoney := t == event.PaymentCaptured || t == event.PaymentRefunded
-	if !g.isTopic && !(isMoney && HasAny(wordsOf(value), failureWords)) {
-		return t
-	}
 	if t == event.PaymentCaptured && streamOfName(value) == "" && HasAny(wordsOf(spaced(g.name)), reversalWords) {
 		return 0 // the rollback has succeeded, not the payment
 	}

@@ -3,7 +3,9 @@ package detect
 import (
 	"cmp"
 	"math"
+	"regexp"
 	"slices"
+	"strings"
 )
 
 // amounts holds a table's columns of money, by what their names say.
@@ -110,7 +112,7 @@ func (t *table) findAmounts() {
 	scores, sorts := map[*column]float64{}, map[string][]*column{}
 	for _, c := range t.columns {
 		sort, score := nameOfMoney(c.words)
-		if c.numbers.isUsual() && !t.isTaken(c) && score > minScore {
+		if c.numbers.isUsual() && !t.isTaken(c) && score > minScore && (sort != "shipping" || !c.mostly(IsSerial)) {
 			scores[c] = score*min(1, 0.7+float64(c.filled)/float64(t.Rows)) - when(c.mostly(isZero), 0.3)
 			sorts[sort] = append(sorts[sort], c)
 		}
@@ -129,6 +131,11 @@ func (t *table) findAmounts() {
 	t.findTotalAmongTaxes()
 	t.findQuantityAmongTotals()
 }
+
+var serial = regexp.MustCompile(`^\+?\d{9,}$`)
+
+// IsSerial reports whether a cell looks like a phone or tracking number. No shipping costs that much, in any currency.
+func IsSerial(cell string) bool { return serial.MatchString(strings.ReplaceAll(cell, " ", "")) }
 
 // namedByCurrency returns the only numeric column whose whole name is a currency, such as MXN, or nil. Several would be
 // exchange rates.

@@ -61,7 +61,7 @@ func (t *table) findColumns() {
 	t.find("order_id", t.orderIDScore)
 	for _, c := range t.columns { // without an id, the columns that are read decide a row's
 		if t.hasOrderID() || t.fields["order_id"] != nil && c.isTime() {
-			c.words = infer.TranslateName(t.Table.Title(c.index))
+			c.words = infer.TranslateName(c.title)
 		}
 	}
 	t.findTimes()
@@ -126,7 +126,7 @@ func (c *column) score(field string) float64 {
 		in(field, "decline_code cancel_reason") && len(c.words) < 2 {
 		return 0 // too vague in a table
 	}
-	score := max(c.words.score(field), infer.NameScore(c.name, field))
+	score := max(c.words.score(field), infer.NameScore(c.name, field), infer.NameScore(c.title, field))
 	if strings.HasSuffix(field, "_id") && score > minScore && c.words.has(numberWords) {
 		score += 0.1 // ProductCode beats Product
 	}

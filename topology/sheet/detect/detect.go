@@ -101,7 +101,7 @@ func (a *Answers) validate() error {
 
 // recognize finds out what it can from one table's cells and the headers of all.
 func (t *table) recognize(ctx context.Context, all []*sheet.Table, answers Answers) error {
-	t.given = map[string]string{}
+	t.given, t.accepted = map[string]string{}, answers.Accept
 	for _, key := range slices.Sorted(maps.Keys(answers.Columns)) {
 		source, i := answers.Columns[key], strings.LastIndex(key, ":")
 		isNamed := func(column string) bool { return names(source, column) }
@@ -124,7 +124,7 @@ func (t *table) recognize(ctx context.Context, all []*sheet.Table, answers Answe
 		return err
 	}
 	t.dropLedgerAccount()
-	if t.IsEvents = t.isEventLog(); !t.IsEvents {
+	if t.findLog(); !t.IsEvents && t.log == nil {
 		t.kind = t.ownKind()
 	}
 	return nil
@@ -184,7 +184,7 @@ func leaveOutSummaries(tables []*table) {
 	for i, t := range tables {
 		for j, other := range tables {
 			if !t.isSettled() && t.kind == join.Orders && other != t && other.kind == join.Orders && other.LeftOut == "" &&
-				!t.isGiven("order_id created_at") && t.yieldsTo(other, j < i) {
+				t.log == nil && other.log == nil && !t.isGiven("order_id created_at") && t.yieldsTo(other, j < i) {
 				t.LeftOut = "it could repeat the orders of " + other.Table.Name + ". If it doesn't, import it by itself"
 			}
 		}
@@ -249,6 +249,7 @@ var assumptions = map[string]string{
 	"date-order":   "dates are %s, which the file leaves open (date_order)",
 	"decimal-mark": "the decimal mark is %q, which the file leaves open (decimal_mark)",
 	"time-zone":    "times are in %s, which the file leaves open (time_zone)",
+	"accept":       "negative rows are taken for %s, which the file leaves open (weir import --accept)",
 	"money":        "amounts are in %s units, which the file leaves open (amounts)",
 }
 

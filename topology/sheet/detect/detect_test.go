@@ -3,6 +3,7 @@ package detect
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -35,7 +36,7 @@ func checkCase(t *testing.T, text string) {
 		switch mark, rest, _ := strings.Cut(line, " "); mark {
 		case "!":
 			flag, answer, _ := strings.Cut(rest, " ")
-			answers.Set(flag, answer)
+			answers.set(flag, answer)
 		case "--":
 			files = append(files, []string{rest})
 		case "=>", "@", "~", "?":
@@ -160,7 +161,7 @@ func TestTheWholeFileCounts(t *testing.T) {
 func TestInvalidAnswersAreRefused(t *testing.T) {
 	for _, flag := range []string{"currency", "date-order", "decimal-mark", "time-zone", "money"} {
 		var answers Answers
-		answers.Set(flag, "NONSENSE")
+		answers.set(flag, "NONSENSE")
 		if _, err := Propose(t.Context(), nil, answers); err == nil || !strings.Contains(err.Error(), "NONSENSE") {
 			t.Errorf("--%s: %v", flag, err)
 		}
@@ -229,5 +230,25 @@ func TestAnyColumnsGiveAValidProposal(t *testing.T) {
 				}
 			}
 		}
+	}
+}
+
+// set records the answer to the question with this flag. It ignores unknown flags.
+func (a *Answers) set(flag, answer string) {
+	fields := map[string]*string{
+		"currency": &a.Currency, "date-order": &a.DateOrder, "decimal-mark": &a.DecimalMark, "time-zone": &a.TimeZone,
+		"money": &a.Money, "shop-currency": &a.ShopCurrency,
+	}
+	if field := fields[flag]; field != nil {
+		*field = answer
+	}
+	if flag == "accept" {
+		a.Accept = append(a.Accept, answer)
+	}
+	if key, source, ok := strings.Cut(answer, "="); ok && flag == "column" {
+		columns := map[string]string{}
+		maps.Copy(columns, a.Columns) // copies of the answers share the map
+		columns[key] = source
+		a.Columns = columns
 	}
 }

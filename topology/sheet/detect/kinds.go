@@ -17,7 +17,7 @@ const (
 	orderTables    = "order orders sale sales invoice invoices receipt receipts purchases"
 	lineTables     = "item items line lines detail details positions"
 	paymentTables  = "payment payments charges"
-	refundTables   = "refund refunds returns credit"
+	refundTables   = "refund refunds refunded returns credit"
 	shipmentTables = "shipment shipments shipping delivery deliveries fulfillments"
 	productTables  = "product products item items menu catalog articles"
 	customerTables = "customer customers users clients"
@@ -47,7 +47,7 @@ func (t *table) ownKind() string {
 	hasOwnID := f["payment_id"] != nil && f["payment_id"] != f["order_id"]
 	hasParcel := f["dispatched_at"] != nil || f["delivered_at"] != nil || f["shipment_id"] != nil
 	switch {
-	case (isAbout(refundTables) || f["refund_id"] != nil && !hasOrderTime) && t.hasOrderID():
+	case (isAbout(refundTables) || f["refund_id"] != nil && !hasOrderTime) && t.hasOrderID() && !t.hasSales():
 		if m.refunded != nil || len(m.totals) > 0 {
 			return join.Refunds
 		}
@@ -109,10 +109,10 @@ func (t *table) title() string {
 // link decides what the tables are that refer to the orders of another.
 func link(tables []*table) {
 	for _, t := range tables { // a till's payments repeat the time of their sale
-		if !t.isSettled() && t.kind == join.Orders && t.words.has(paymentTables) && !t.hasLines() && t.hasAmounts() &&
-			slices.ContainsFunc(tables, func(orders *table) bool {
-				return orders.kind == join.Orders && !orders.words.has(paymentTables) && t.refersTo(orders)
-			}) {
+		if t.log == nil && !t.isSettled() && t.kind == join.Orders && t.words.has(paymentTables) && !t.hasLines() &&
+			t.hasAmounts() && slices.ContainsFunc(tables, func(orders *table) bool {
+			return orders.kind == join.Orders && !orders.words.has(paymentTables) && t.refersTo(orders)
+		}) {
 			t.kind = join.Payments
 		}
 	}
@@ -122,7 +122,7 @@ func link(tables []*table) {
 		}
 	}
 	for _, t := range tables {
-		if t.isSettled() || t.fields["order_id"] == nil {
+		if t.isSettled() || t.fields["order_id"] == nil || t.log != nil {
 			continue
 		}
 		for _, orders := range tables {

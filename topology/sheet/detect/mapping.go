@@ -67,8 +67,9 @@ func (t *table) build(tables []*table) {
 			m.Columns["items.price"] = t.money.prices[0].name
 		}
 	}
-	if in(t.kind, "orders payments refunds shipments") {
-		t.mapStatuses(&m, has(tables, join.Payments), has(tables, join.Refunds))
+	hasPayments := has(tables, join.Payments) || t.log != nil && t.log.typesOf(join.Payments) != nil
+	if in(t.kind, "orders payments refunds shipments") && (t.log == nil || t.kind == join.Orders) {
+		t.mapStatuses(&m, hasPayments, has(tables, join.Refunds))
 	}
 	t.mapPayer(&m)
 	t.override(&m)
@@ -85,10 +86,12 @@ func (t *table) build(tables []*table) {
 	t.Mappings = []join.Mapping{m}
 	if types != nil {
 		t.Mappings = t.splitByType(m, types)
+	} else if t.log != nil {
+		t.Mappings = t.splitLog(m, hasPayments)
 	}
 	if t.kind == join.Orders {
 		t.separateSummaryRows()
-		t.explainPayments(m, tables)
+		t.explainPayments(m, hasPayments)
 	}
 	if t.kind == join.Orders || t.kind == join.Lines {
 		t.questionMoney(m)
@@ -285,8 +288,8 @@ func (t *table) separateSummaryRows() {
 }
 
 // explainPayments warns that revenue stays empty if nothing says that orders were paid.
-func (t *table) explainPayments(m join.Mapping, tables []*table) {
-	isPaid := m.Columns["paid"] != "" || m.Columns["paid_at"] != "" || has(tables, join.Payments)
+func (t *table) explainPayments(m join.Mapping, hasPayments bool) {
+	isPaid := m.Columns["paid"] != "" || m.Columns["paid_at"] != "" || hasPayments
 	for _, byValue := range m.Statuses {
 		for _, list := range byValue {
 			isPaid = isPaid || slices.Contains(list, join.Paid)
@@ -324,6 +327,9 @@ func (t *table) buildPayments(m *join.Mapping, tables []*table) {
 		delete(m.Columns, "order_id")
 	}
 	id := t.best(func(c *column) float64 { return when(c.words.only("id") || c.words.only("check number"), 1) })
+	if c := t.eventID(); id == nil && c != nil && c.words.has("event") {
+		id = c
+	}
 	sequence := t.best(func(c *column) float64 { return when(c.words.has("sequential sequence"), 1) })
 	switch {
 	case m.Columns[ownID] != "":
@@ -334,6 +340,10 @@ func (t *table) buildPayments(m *join.Mapping, tables []*table) {
 	}
 	hasOrders := has(tables, join.Orders)
 	switch {
+	case t.log == nil && t.words.has("failed declined rejected") && t.kind == join.Payments && !t.isGiven(statusField) &&
+		!slices.ContainsFunc(t.columns, t.isStatusOf("payment")):
+		t.LeftOut = "its name speaks of failures, and no column says which payments went through. " +
+			"If one does, name it: --column status=NAME"
 	case at == nil && !hasOrders && !t.isGiven("time"):
 		t.LeftOut = "its " + t.kind + " have no time" + t.timeHint() + ". Add the file that has their orders"
 	case t.hasOrderID():

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"unicode"
 
+	"golang.org/x/text/currency"
+
 	"weir/topology/event"
 	"weir/topology/event/infer"
 	"weir/topology/sheet"
@@ -388,6 +390,9 @@ func (t *table) currency(money []*column, tables []*table, answers Answers) stri
 		return found[0]
 	case answers.Currency != "" && (found == nil || slices.Contains(found, answers.Currency) || source == "$"):
 		return answers.Currency
+	case slices.Contains(found, answers.ShopCurrency) || source == "$" && isDollar(answers.ShopCurrency):
+		t.assume("amounts with " + source + " are in " + answers.ShopCurrency + ", the shop's currency (--currency)")
+		return answers.ShopCurrency
 	case found != nil && strings.Contains(source, "$"):
 		t.assume("amounts with " + source + " are in " + found[0] + " (--currency)")
 		return found[0]
@@ -424,6 +429,12 @@ func (t *table) currency(money []*column, tables []*table, answers Answers) stri
 	t.ask("currency", fmt.Sprintf("What currency are the amounts in, such as %s (%s in %s)?",
 		join.HideEmails(money[0].first), money[0].name, t.Table.Name), slices.Clone(found))
 	return found[0]
+}
+
+// isDollar reports whether a currency's own country writes it as $.
+func isDollar(code string) bool {
+	unit, err := currency.ParseISO(code)
+	return err == nil && fmt.Sprint(currency.NarrowSymbol(unit)) == "$"
 }
 
 // isAmountIn reports whether the name of the main amount says that it is in a currency.

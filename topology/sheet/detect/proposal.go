@@ -1,9 +1,6 @@
 package detect
 
 import (
-	"maps"
-	"strings"
-
 	"weir/topology/sheet"
 	"weir/topology/sheet/join"
 )
@@ -17,29 +14,15 @@ type Answers struct {
 	Money       string // major, or minor if amounts are in cents
 	ShopZone    string // assumed without TimeZone, unless the table says UTC
 
+	ShopCurrency string   // what a symbol such as $ means, if it can
+	Accept       []string // the values of --accept
+
 	// Columns overrides the source of a field. A key is a field, for each table that has the column, or "TABLE:field".
 	// An empty source means that the field has none.
 	Columns map[string]string
 
 	// Assume gives each open question its default answer, and lists that among the assumptions.
 	Assume bool
-}
-
-// Set records the answer to the question with this flag. It ignores unknown flags.
-func (a *Answers) Set(flag, answer string) {
-	fields := map[string]*string{
-		"currency": &a.Currency, "date-order": &a.DateOrder, "decimal-mark": &a.DecimalMark, "time-zone": &a.TimeZone,
-		"money": &a.Money,
-	}
-	if field := fields[flag]; field != nil {
-		*field = answer
-	}
-	if key, source, ok := strings.Cut(answer, "="); ok && flag == "column" {
-		columns := map[string]string{}
-		maps.Copy(columns, a.Columns) // copies of the answers share the map
-		columns[key] = source
-		a.Columns = columns
-	}
 }
 
 // Question is something that the files leave open, and that changes the result.
@@ -62,7 +45,8 @@ type Reading struct {
 	Rows     int64  // the number of data rows
 	Preset   string // the export that the header matches, or ""
 	Mappings []join.Mapping
-	IsEvents bool     // each row is an event, to be read through the setting "sources"
+	IsEvents bool     // the rows are events that only the setting "sources" can read
+	IsLog    bool     // the rows say what happened to their orders, and not what state they are in
 	LeftOut  string   // why the table can't be used
 	IsLoss   bool     // the table is left out although it seems to hold sales or payments
 	IsUnsure bool     // the rows are taken for orders only in order to ask for their columns

@@ -111,6 +111,7 @@ func (t *table) mapStatuses(m *join.Mapping, hasPayments, hasRefunds bool) {
 	for _, c := range t.columns {
 		stream := t.statusStream(c)
 		switch {
+		case t.log != nil && (c == t.log.types || !c.isIn(t.log.rowsOf(t.log.typesOf(join.Orders)))): // see splitLog
 		case stream != "" && (c.isStatus(stream) || c.name == t.given[statusField]),
 			stream != "" && in(t.kind, "payments refunds") && c.filled > 0 && c.words.has("status") &&
 				c.words.only("status payment refund transaction"): // its rows can't just count as paid
@@ -279,34 +280,4 @@ func (c *column) flags() map[string][]string {
 		}
 	}
 	return byValue
-}
-
-// isEventLog reports whether each row is an event: it has an event's name, or the same order or payment appears with
-// one status after another.
-func (t *table) isEventLog() bool {
-	if slices.ContainsFunc(t.columns, func(c *column) bool {
-		return c.count(infer.IsEventName)*2 > t.Rows && t.statusStream(c) == "" &&
-			!c.words.has("customer user account member")
-	}) {
-		return true
-	}
-	at := cmp.Or(t.placed(), t.fields["updated_at"])
-	sets := t.orders
-	if id := t.fields["payment_id"]; id != nil {
-		sets = groups(t.sample, id)
-	} else if t.words.has("payment payments") {
-		return false // several attempts to pay
-	}
-	total := cmp.Or(t.money.totals...)
-	isReturn := func(row []string) bool { return t.quantity(row) < 0 }
-	return slices.ContainsFunc(t.columns, func(c *column) bool {
-		isType := c.score("type") > minScore || t.statusStream(c) != ""
-		if !isType || c.says("payout fee") { // a ledger has these
-			return false
-		}
-		return c.isStatus("order") && len(sets)*10 >= len(t.sample) && share(sets, func(rows [][]string) bool {
-			return c.varies(rows) && at.varies(rows) && !t.fields["items.product_id"].varies(rows) &&
-				!t.fields["customer_id"].varies(rows) && !total.varies(rows) && !slices.ContainsFunc(rows, isReturn)
-		}) > 0.5
-	})
 }

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"weir/topology/event/infer"
 	"weir/topology/sheet"
 )
 
@@ -36,7 +37,10 @@ type table struct {
 	given  map[string]string  // the user's sources, by field
 	orders [][][]string       // the sample's orders that have several rows
 	money  amounts
+	log    *log   // nil unless the rows are the records of one
 	prices *table // the products that have the prices of this table's lines
+
+	accepted []string // see Answers.Accept
 
 	isForeign bool // it is left out because it holds no sales
 	questions []Question
@@ -45,6 +49,7 @@ type table struct {
 // column holds facts about all cells of a column.
 type column struct {
 	name    string
+	title   string
 	index   int
 	words   words
 	filled  int64
@@ -111,7 +116,8 @@ func (r *readings) isUsual() bool { return r.read > r.failed }
 func survey(ctx context.Context, r *Reading, budget int) (*table, error) {
 	t := &table{Reading: r, budget: budget, words: wordsOf(baseName(r.Table.Name)), fields: map[string]*column{}}
 	for i, name := range r.Table.Header {
-		t.columns = append(t.columns, &column{name: name, index: i, words: wordsOf(r.Table.Title(i)),
+		title := Title(r.Table, i)
+		t.columns = append(t.columns, &column{name: name, title: title, index: i, words: wordsOf(title),
 			dates: map[string]date{}, days: map[[2]int64]bool{}, currencies: map[string]bool{}})
 	}
 	s, room := new(Sample), budget
@@ -129,6 +135,19 @@ func survey(ctx context.Context, r *Reading, budget int) (*table, error) {
 	}
 	t.Sample, t.sample, t.Rows = s, s.Rows, int64(s.Total)
 	return t, err
+}
+
+// Title returns the words that describe a column. It leaves out an object that only wraps the record, as payload does
+// in payload.order_id, unless another column has the rest for its name.
+func Title(t *sheet.Table, column int) string {
+	title := t.Title(column)
+	for {
+		wrapper, rest, ok := strings.Cut(title, ".")
+		if !ok || rest == "" || !infer.IsWrapper(wrapper) || slices.Contains(t.Header, rest) {
+			return title
+		}
+		title = rest
+	}
 }
 
 // baseName returns the name of a table's sheet, or else of its file.

@@ -2,6 +2,7 @@ package detect
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -35,9 +36,12 @@ func (c *column) says(list string) bool {
 	return c.count(func(value string) bool { return wordsOf(value).has(list) }) > 0
 }
 
-// rowTypes returns nil unless the table has other transactions beside sales.
-func (t *table) rowTypes() *rowTypes {
-	c := t.best(func(c *column) float64 {
+// typeColumn returns the column that says what kind of transaction a row is, or nil.
+func (t *table) typeColumn() *column {
+	if given, ok := t.given[typeField]; ok {
+		return t.column(given)
+	}
+	return t.best(func(c *column) float64 {
 		isType := c.words.has("type kind event action") &&
 			c.words.only("type kind event action transaction receipt document doc record invoice order entry sale sales "+
 				"line row")
@@ -45,11 +49,27 @@ func (t *table) rowTypes() *rowTypes {
 			c.says(bookSales) // and not a gift voucher
 		return when(isType && !t.isTaken(c) && len(c.values) < maxValues, 1-when(c.words.has("line row"), 0.1))
 	})
-	given, isGiven := t.given[typeField]
-	if isGiven {
-		c = t.column(given)
+}
+
+// hasSales reports whether the column of types calls rows sales, in a table whose name or ids suggest refunds. If it
+// calls none a refund, it may have the type of the refunded order, so the user is asked.
+func (t *table) hasSales() bool {
+	c := t.typeColumn()
+	if c == nil || c.count(func(value string) bool { return wordsOf(value).only(saleTypes) }) == 0 {
+		return false
 	}
-	if c == nil || t.kind != join.Orders && t.kind != join.Payments {
+	if !c.says(refundTypes) && !t.isGiven(typeField) && len(t.questions) == 0 {
+		t.askColumn(t.Table.Name+" seems to list refunds, but "+c.name+" calls its rows sales. Does that column say "+
+			"what they are?", typeField+"="+c.name, typeField+"=")
+	}
+	return true
+}
+
+// rowTypes returns nil unless the table has other transactions beside sales.
+func (t *table) rowTypes() *rowTypes {
+	c := t.typeColumn()
+	_, isGiven := t.given[typeField]
+	if c == nil || t.log != nil || t.kind != join.Orders && t.kind != join.Payments {
 		return nil
 	}
 	types, values := &rowTypes{column: c}, slices.Sorted(maps.Keys(c.values))
@@ -70,6 +90,8 @@ func (t *table) rowTypes() *rowTypes {
 		case w.has("dispute chargeback claim"), w.only("credit") && c.says(ledgerTypes): // which may be that of a fee
 		case w.has(refundTypes), w.has("credit") && (w.has("note memo") || !w.has("card sale") && !c.says("cash debit")):
 			types.refunds = append(types.refunds, value)
+		case w.has(otherTypes) && t.changesOrders(c, value):
+			t.sortAdjustment(types, value)
 		case w.has(otherTypes), w.has(cancelMarks) && t.areEmpty(c, value):
 			types.others = append(types.others, value)
 		case w.has("purchase") && c.says("sale sales"): // beside sales, purchases are the shop's own
@@ -87,6 +109,40 @@ func (t *table) rowTypes() *rowTypes {
 	}
 	return types
 }
+
+// changesOrders reports whether rows of a type have an amount, and the id of an order that another type has sold.
+func (t *table) changesOrders(types *column, value string) bool {
+	amount := cmp.Or(t.money.totals...)
+	return wordsOf(value).has("adjustment void transfer") && slices.ContainsFunc(t.orders, func(rows [][]string) bool {
+		return slices.ContainsFunc(rows, func(row []string) bool { return wordsOf(types.of(row)).has(saleTypes) }) &&
+			slices.ContainsFunc(rows, func(row []string) bool { return types.of(row) == value && amount.number(row) != 0 })
+	})
+}
+
+// sortAdjustment asks whether the rows of a type that changes orders are refunds. If some raise their order, the type
+// stays in no list, so that its rows are reported.
+func (t *table) sortAdjustment(types *rowTypes, value string) {
+	sum := 0.0
+	for _, row := range t.sample {
+		if amount := cmp.Or(t.money.totals...).number(row); types.of(row) == value && amount > 0 &&
+			!slices.Contains(t.accepted, notRefunds) {
+			return
+		} else if types.of(row) == value {
+			sum -= amount
+		}
+	}
+	if slices.Contains(t.accepted, notRefunds) {
+		types.others = append(types.others, value)
+		return
+	}
+	if types.refunds = append(types.refunds, value); !slices.Contains(t.accepted, join.Refunds) {
+		t.ask("accept", fmt.Sprintf("Rows of %s whose %s is %s take %.2f off its orders. Did that money go back to "+
+			"customers?", t.Table.Name, types.name, quote(value), sum), []string{join.Refunds, notRefunds})
+	}
+}
+
+// notRefunds is the value of --accept that skips negative rows. Its opposite is join.Refunds.
+const notRefunds = "not-refunds"
 
 // areEmpty reports whether the rows of a type have neither a date nor an amount.
 func (t *table) areEmpty(types *column, value string) bool {
