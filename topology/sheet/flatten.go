@@ -14,6 +14,7 @@ import (
 
 	"weir/topology/internal/payload"
 	"weir/topology/spelling"
+	"weir/topology/vocabulary"
 )
 
 // OpenJSON returns the records of a JSON file as tables, one for each list that Records finds. A nested object gives
@@ -108,7 +109,18 @@ func flatten(path string, value []byte, depth int, cell func(path, text string),
 	case bytes.HasPrefix(value, []byte(`"{`)) && payload.Embedded(value)[0] == '{': // such as an outbox's payload
 		flatten(path, payload.Embedded(value), depth+1, cell, list)
 	case c == '{':
+		amount := payload.Amount(value) // of money in units and nanos
+		if amount != nil && !bytes.Contains(value, []byte(`"nanos"`)) &&
+			!(bytes.Contains(value, []byte(`"units"`)) && bytes.Contains(value, []byte(`"currency`))) {
+			amount = nil
+		}
+		if amount != nil {
+			cell(joinPath(path, payload.AmountName), textOf(amount))
+		}
 		for name, member := range members(value) {
+			if amount != nil && (name == "units" || name == "nanos") {
+				continue
+			}
 			if slices.Contains(typeNames, name) {
 				name = ""
 			}
@@ -138,8 +150,7 @@ func flatten(path string, value []byte, depth int, cell func(path, text string),
 var typeNames = strings.Fields("$oid $date $numberInt $numberLong $numberDouble $numberDecimal _seconds")
 
 // lineLists are the usual names of an order's list of lines, folded.
-var lineLists = strings.Fields(`lineitems orderitems items lines orderlines products orderproducts cartitems cart basket
-	orderdetails details positions articles itens produtos productos articulos artikel positionen`)
+var lineLists = vocabulary.Words("lines of exports")
 
 // lines returns the array that has the lines of an order, or "". It is the one with the most usual name, or else the
 // first one with quantities.
@@ -162,7 +173,7 @@ func (l *jsonList) lines() (array string) {
 }
 
 // plainAmounts are the names that mean an order's total if the order has lines, folded.
-var plainAmounts = strings.Fields("total amount price totalamount totalprice")
+var plainAmounts = vocabulary.Words("plain amounts")
 
 // recordID names the column that joins the rows of a record without an id. It has the record's key, or else its hash.
 const recordID = "(record)"

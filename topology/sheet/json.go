@@ -13,6 +13,7 @@ import (
 
 	"weir/topology/event/jsonscan"
 	"weir/topology/spelling"
+	"weir/topology/vocabulary"
 )
 
 // Record is an object in a JSON file, such as an order.
@@ -228,7 +229,7 @@ func joinPath(path, name string) string {
 }
 
 // listNames are the names under which exports and APIs put their records. An order's own lists have other names.
-var listNames = strings.Fields("orders sales invoices charges data results records rows value docs edges nodes hits")
+var listNames = vocabulary.Words("lists of records")
 
 // isAtWrapper reports whether the next object holds records, instead of being one.
 func (w *walker) isAtWrapper() bool {

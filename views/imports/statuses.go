@@ -9,16 +9,17 @@ import (
 	"strings"
 
 	"weir/internal/files/crosscheck"
-	"weir/topology/event/infer"
 	"weir/topology/sheet/detect"
 	"weir/topology/sheet/join"
+	"weir/topology/vocabulary"
 )
 
 const noStep = "none"
 
 // statusSteps are the meanings that --status can give a value.
 var statusSteps = []string{join.Authorized, join.Paid, join.Failed, join.Voided, join.Dispatched, join.Delivered,
-	join.Returned, join.Cancelled, join.Refunded, join.Disputed, join.Placed, join.Ignored, noStep}
+	join.Returned, join.Cancelled, join.Refunded, join.Disputed, join.Placed, join.Changed, join.Ignored,
+	noStep}
 
 // SetStatus records what a status means, in the form value=step or value=step,step.
 func (a *Answers) SetStatus(text string) error {
@@ -124,7 +125,7 @@ func isLike(value string) func(string) bool {
 func (a *Answers) findStatuses(ctx context.Context, r *detect.Reading) (map[string][]string, error) {
 	found, columns := map[string][]string{}, map[int]string{}
 	for i, name := range r.Table.Header {
-		words := infer.Translate(r.Table.Title(i))
+		words := vocabulary.Translate(r.Table.Title(i))
 		if readsStatuses(r, name) ||
 			r.Preset == "" && (a.Columns["status"] == name || a.Columns[r.Table.Name+":status"] == name) ||
 			r.Preset == "" && slices.Contains(r.Unread, name) &&

@@ -10,8 +10,8 @@ import (
 	"weir/configs"
 	"weir/internal/shops/ingest"
 	"weir/topology/event"
-	"weir/topology/event/infer"
 	"weir/topology/spelling"
+	"weir/topology/vocabulary"
 )
 
 // amounts collects evidence about whether one topic's amounts are in major or minor units.
@@ -167,7 +167,7 @@ func (a *amounts) takeField(path, text string, total money) {
 	switch {
 	case err != nil || value <= 0:
 		return
-	case infer.NamesCents(last):
+	case vocabulary.NamesCents(last):
 		value /= total.minors
 	case !strings.Contains(text, "."):
 		return
@@ -203,7 +203,7 @@ func (a *amounts) inferFromRecords() {
 	if !a.uncertain {
 		return
 	}
-	if infer.NamesCents(flat(&a.look.Shape.Mapping).Fields["items.price"]) {
+	if vocabulary.NamesCents(flat(&a.look.Shape.Mapping).Fields["items.price"]) {
 		a.prices = inMinor
 	}
 	scale, ok := a.fields.majority()
@@ -225,7 +225,7 @@ func (a *amounts) inferFromRecords() {
 }
 
 // dollarLike lists currencies whose major unit is worth roughly 100 to 200 yen.
-var dollarLike = strings.Fields("AUD CAD CHF EUR GBP NZD USD")
+var dollarLike = vocabulary.Words("currencies like the dollar")
 
 // inferFromYen determines the unit by comparing the shop's amounts in yen, which has no minor unit, with its amounts in
 // other currencies.

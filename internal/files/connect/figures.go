@@ -13,9 +13,9 @@ import (
 	"weir/internal/figures/facts"
 	"weir/internal/shops/ingest"
 	"weir/topology/event"
-	"weir/topology/event/infer"
 	"weir/topology/spelling"
 	"weir/topology/table"
+	"weir/topology/vocabulary"
 	"weir/views/imports"
 )
 
@@ -221,7 +221,7 @@ func (l *Look) doubts(refused int) (doubts []string) {
 		return []string{"the records are left out of these figures, because an earlier file has the same kind of " +
 			"events. Name each file after its topic, as in payment-refunded.ndjson, or export the topics with kcat -J"}
 	case l.Omitted != nil &&
-		infer.HasAny(infer.Words(filepath.Base(l.Name)), "payment payments refund refunds refunded"):
+		vocabulary.HasAny(vocabulary.Split(filepath.Base(l.Name)), "payment payments refund refunds refunded"):
 		return []string{"the records are left out of these figures, although they may be payments or refunds"}
 	case l.Omitted != nil || l.Shape == nil || l.IsTable():
 		return nil
@@ -235,7 +235,7 @@ func (l *Look) doubts(refused int) (doubts []string) {
 
 	doubts = append(doubts, l.Shape.Questions...)
 	ignored := slices.DeleteFunc(slices.Clone(l.Shape.Unknown), func(name string) bool {
-		return !infer.HasAny(infer.Words(name), moneyWords) && l.Shape.Stream != "payments"
+		return !vocabulary.HasAny(vocabulary.Split(name), moneyWords) && l.Shape.Stream != "payments"
 	})
 	if len(ignored) > 0 {
 		doubts = append(doubts, "weir ignores "+strings.Join(ignored, ", ")+". If money moves there, map it (types)")

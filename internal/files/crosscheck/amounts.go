@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"weir/topology/event/infer"
 	"weir/topology/sheet/detect"
 	"weir/topology/sheet/join"
+	"weir/topology/vocabulary"
 )
 
 // amountFields are the fields that can give an order or a payment its value, the one that counts first.
@@ -29,7 +29,7 @@ func (t *table) amountField() string {
 func (c *column) isMoney() bool { return c.meaning != "" && c.meaning != "other" && c.isNumeric() }
 
 // ledgerWords mark an amount whose name says nothing about sales, such as Gross Credit.
-const ledgerWords = "amount gross net credit debit"
+var ledgerWords = vocabulary.List("amounts of ledgers")
 
 // amounts returns the columns that could be amounts of any kind, those most like a total first.
 func (t *table) amounts() []*column {
@@ -54,7 +54,7 @@ func (t *table) amounts() []*column {
 	}
 	strangeness := func(c *column) int { // the words that don't belong in the name of a sale's amount
 		return count(c.words, func(word string) bool {
-			return !c.says("plus") && !infer.HasAny([]string{word}, plainWords) &&
+			return !c.says("plus") && !vocabulary.HasAny([]string{word}, plainWords) &&
 				detect.CurrenciesIn(strings.ToUpper(word)) == nil
 		})
 	}
@@ -159,8 +159,7 @@ func (t *table) values() []float64 {
 }
 
 // notAmounts are words in the names of numbers that are no money.
-const notAmounts = `percent percentage pct terms pin pincode zip postal postcode phone year month days weight quantity
-	qty`
+var notAmounts = vocabulary.List("not amounts")
 
 // couldBeCharged reports whether an amount is worth offering as what the customer was charged.
 func (c *column) couldBeCharged() bool {
@@ -395,11 +394,9 @@ func (t *table) extras() (e struct{ added, off []float64 }) {
 }
 
 // Words in the name of an amount that leave no doubt that it is a sale's, and those that say it isn't what was charged.
-const (
-	plainWords = `total subtotal amount sales sale revenue value sum gross net spent spend turnover gmv extended money
-		price order invoice bill receipt transaction purchase line item items product grand final paid payment due sub tax
-		inc incl including with after discount`
-	notCharged = "before pre list original regular retail mrp msrp base cumulative running"
+var (
+	plainWords = vocabulary.List("plain words of amounts")
+	notCharged = vocabulary.List("not charged")
 )
 
 // outdone describes the first unread column that is more like what the customer was charged than the amount is, and
@@ -436,7 +433,7 @@ func (t *table) outdone(amount *column, values []float64) (text string, rivals [
 func (t *table) aLittleMore(amount, c *column, ratios []float64) string {
 	isRival, limit := c.meaning == "" && !amount.says("total"), 1.3
 	if t.isProven() {
-		isRival, limit = (isRival || infer.HasAny([]string{c.meaning}, "total paid")) &&
+		isRival, limit = (isRival || vocabulary.HasAny([]string{c.meaning}, "total paid")) &&
 			!(c.says("gross subtotal sub") && t.hasAmount("discount discounts")), 3
 	} else if amount.says("net") && c.says("gross") && t.hasAmount("fee commission") && !t.hasAmount("discount") {
 		isRival = true

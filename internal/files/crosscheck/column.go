@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"weir/topology/event"
-	"weir/topology/event/infer"
 	"weir/topology/sheet"
 	"weir/topology/sheet/detect"
+	"weir/topology/vocabulary"
 )
 
 // column is a column of the sample. A nil column has only empty cells.
@@ -40,7 +40,7 @@ func newColumn(t *table, name string, index int, isRead bool) *column {
 	if bare := namedRate.ReplaceAllString(title, " "); detect.Meaning(bare) == "tax" {
 		title = bare
 	}
-	c := &column{t: t, name: name, index: index, at: len(t.columns), words: infer.Translate(title),
+	c := &column{t: t, name: name, index: index, at: len(t.columns), words: vocabulary.Translate(title),
 		meaning: detect.Meaning(title), isRead: isRead}
 	switch {
 	case c.says("plus") && c.says("price amount subtotal"):
@@ -65,7 +65,7 @@ func hasOnly(words []string, list string) bool {
 }
 
 // says reports whether the column's name has one of the words.
-func (c *column) says(list string) bool { return infer.HasAny(c.words, list) }
+func (c *column) says(list string) bool { return vocabulary.HasAny(c.words, list) }
 
 func (c *column) cell(row int) string {
 	if c == nil {

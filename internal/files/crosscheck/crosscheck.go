@@ -8,10 +8,10 @@ import (
 	"strings"
 	"time"
 
-	"weir/topology/event/infer"
 	"weir/topology/sheet"
 	"weir/topology/sheet/detect"
 	"weir/topology/sheet/join"
+	"weir/topology/vocabulary"
 )
 
 // Table is a table with the mappings that read it.
@@ -199,7 +199,7 @@ func (s *Tables) Questions(open []Question) (all []Question) {
 			if text, options := c.find(t); text != "" {
 				accept := Option{acceptFlag, c.kind, "it is right as it is", []string{}, nil}
 				all = append(all, Question{t.Name, t.Name + ": " + text, append(options, accept),
-					infer.HasAny([]string{c.kind}, "orders repeats total empty shipping tax discount lines cents")})
+					vocabulary.HasAny([]string{c.kind}, "orders repeats total empty shipping tax discount lines cents")})
 				// Two answers for one field would overwrite each other.
 				if asked[t.shape] = append(asked[t.shape], c.kind); len(options) > 0 && subjectOf(options[0]) == "total" {
 					asked[t.shape] = append(asked[t.shape], "total")

@@ -8,17 +8,17 @@ import (
 	"slices"
 	"strings"
 
-	"weir/topology/event/infer"
 	"weir/topology/sheet/join"
+	"weir/topology/vocabulary"
 )
 
 // Words in the names of amounts.
-const (
-	carriage  = "despacho flete portes porto carriage transport courier dispatch frakt fracht kargo ongkir"
-	shopsOwn  = "seller vendor merchant supplier label commission platform withheld tcs tds refund refunded return actual"
-	noExtra   = notAmounts + " rate id no number code taxable base before after ex excl excluding inc incl including"
-	allIn     = "total grand final paid payment charged gross invoice bill inc incl including sales revenue plus due"
-	goodsOnly = "subtotal sub item items product products line merchandise goods unit ex excl excluding before untaxed"
+var (
+	carriage  = vocabulary.List("carriage")
+	shopsOwn  = vocabulary.List("own costs")
+	noExtra   = notAmounts + " " + vocabulary.List("no extra")
+	allIn     = vocabulary.List("all in")
+	goodsOnly = vocabulary.List("goods only")
 )
 
 // checkExtra returns the check for shipping, tax or a discount that is unread, and doesn't seem to be in the amount.
@@ -309,7 +309,7 @@ func (t *table) checkCents() (string, []Option) {
 		currency = c.currencies()[0]
 	}
 	if amount == nil || !t.IsGuess || t.set.answers.Money != "" || t.m.Amounts != "" ||
-		!infer.HasAny([]string{currency}, "USD EUR GBP CAD AUD NZD CHF") ||
+		!vocabulary.HasAny([]string{currency}, "USD EUR GBP CAD AUD NZD CHF") ||
 		slices.ContainsFunc(t.amounts(), func(c *column) bool { return c.hasFractions }) {
 		return "", nil
 	}
@@ -317,7 +317,7 @@ func (t *table) checkCents() (string, []Option) {
 	endsIn := func(endings string) int {
 		return count(values, func(cell string) bool {
 			return len(cell) >= 3 && strings.Trim(cell, "0123456789") == "" &&
-				infer.HasAny([]string{cell[len(cell)-2:]}, endings)
+				vocabulary.HasAny([]string{cell[len(cell)-2:]}, endings)
 		})
 	}
 	// Prices such as 495 are as common in whole units, so only a table that a program has named or dated is in doubt.

@@ -11,13 +11,14 @@ import (
 	"weir/topology/sheet"
 	"weir/topology/sheet/detect"
 	"weir/topology/sheet/join"
+	"weir/topology/vocabulary"
 )
 
 // Words for rows that aren't sales. The first are so in any column, and the others in one that is named like a type.
-const (
-	payouts   = "payout payouts withdrawal disbursement"
-	notSales  = payouts + " fee commission chargeback adjustment reserve expense refund refunded reversal"
-	typeNames = "type kind event action activity operation transaction record entry category"
+var (
+	payouts   = vocabulary.List("payouts")
+	notSales  = payouts + " " + vocabulary.List("types that are no sales")
+	typeNames = vocabulary.List("columns of types")
 )
 
 // checkTypes asks about rows that count as sales, although an unread column calls them fees, payouts or refunds.
@@ -32,9 +33,9 @@ func (t *table) checkTypes() (string, []Option) {
 		}
 		isType := c.says(typeNames) && !c.isRead && !c.says("product item customer shipping delivery discount tax fee")
 		odd := slices.DeleteFunc(c.commonLabels(), func(label string) bool {
-			words := infer.Translate(label)
-			return len(words) > 4 || infer.HasAny(words, "no non not") ||
-				!infer.HasAny(words, payouts) && !(isType && infer.HasAny(words, notSales)) ||
+			words := vocabulary.Translate(label)
+			return len(words) > 4 || vocabulary.HasAny(words, "no non not") ||
+				!vocabulary.HasAny(words, payouts) && !(isType && vocabulary.HasAny(words, notSales)) ||
 				t.areHarmless(c, label, amount)
 		})
 		if len(odd) > 0 && len(odd) < len(c.labels) {
@@ -48,7 +49,7 @@ func (t *table) checkTypes() (string, []Option) {
 // areHarmless reports whether the sampled rows with a label count rightly: as refunds because they are negative or have
 // that status, or as charges within an order.
 func (t *table) areHarmless(c *column, label string, amount *column) bool {
-	isRefund, found := infer.HasAny(infer.Translate(label), "refund refunded reversal chargeback"), false
+	isRefund, found := vocabulary.HasAny(vocabulary.Translate(label), "refund refunded reversal chargeback"), false
 	for _, rows := range t.orders {
 		for _, i := range rows {
 			if c.cell(i) != label {
@@ -117,7 +118,7 @@ func (t *table) checkUnreadStatus() (string, []Option) {
 				t.field("refunded").number(i) != 0 {
 				continue
 			}
-			meant, _ := infer.Status(infer.Translate(label), "order")
+			meant, _ := infer.Status(vocabulary.Translate(label), "order")
 			if (meant == event.PaymentRefunded || meant == event.OrderCancelled && !c.says("return refund")) &&
 				t.chosen(t.amountField()).number(i) > 0 {
 				missed = append(missed, label)
@@ -147,7 +148,7 @@ func (t *table) checkAttempts() (string, []Option) {
 			isDated := !has(i, join.Failed, join.Voided) && t.field("paid_at").time(i) != 0
 			for _, c := range t.columns {
 				label := c.cell(i)
-				isVoid := infer.HasAny(infer.Translate(label), "void voided") || has(i, join.Failed, join.Voided)
+				isVoid := vocabulary.HasAny(vocabulary.Translate(label), "void voided") || has(i, join.Failed, join.Voided)
 				if t.m.Statuses[c.name] != nil && isVoid && !has(i, join.Paid, join.Ignored) && (isAdded || isDated) {
 					return fmt.Sprintf("the rows seem to be payments, and those whose %s is %s would count in the sums. "+
 							"Should they be left out?", c.name, quote(label)),
@@ -189,7 +190,7 @@ func (t *table) statusOptions(c *column, label string) (options []Option) {
 // hasKnownLabel reports whether one of the column's values is a status that weir knows.
 func (c *column) hasKnownLabel() bool {
 	return slices.ContainsFunc(c.commonLabels(), func(label string) bool {
-		meant, _ := infer.Status(infer.Translate(label), "order")
+		meant, _ := infer.Status(vocabulary.Translate(label), "order")
 		return meant != 0
 	})
 }
@@ -198,7 +199,7 @@ func (c *column) hasKnownLabel() bool {
 // cancellations has no such value.
 func (c *column) hasProgress() bool {
 	return slices.ContainsFunc(c.commonLabels(), func(label string) bool {
-		meant, _ := infer.Status(infer.Translate(label), "order")
+		meant, _ := infer.Status(vocabulary.Translate(label), "order")
 		return meant == event.PaymentCaptured || meant == event.ShipmentDispatched || meant == event.ShipmentDelivered
 	})
 }
@@ -269,7 +270,7 @@ func (t *table) ownCurrencies() []*column {
 	amount := t.chosen(t.amountField())
 	return slices.DeleteFunc(t.candidates("currency"), func(c *column) bool {
 		return amount != nil && slices.ContainsFunc(c.words, func(word string) bool {
-			return !infer.HasAny([]string{word}, "currency code order transaction") &&
+			return !vocabulary.HasAny([]string{word}, "currency code order transaction") &&
 				!amount.says(word) && t.hasAmount(word)
 		})
 	})

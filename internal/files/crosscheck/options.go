@@ -10,11 +10,11 @@ import (
 	"time"
 
 	"weir/topology/event"
-	"weir/topology/event/infer"
 	"weir/topology/sheet"
 	"weir/topology/sheet/detect"
 	"weir/topology/sheet/join"
 	"weir/topology/spelling"
+	"weir/topology/vocabulary"
 )
 
 const (
@@ -87,7 +87,7 @@ func (t *table) candidates(field string) []*column {
 	case field == "status" || field == "type":
 		return likeliestFirst(t.matching(func(c *column) bool {
 			isRepeated := len(c.labels) > 1 && len(c.labels) <= 15 && len(c.labels)*2 <= t.total && !c.isNumeric()
-			isYesOrNo := hasOnly(infer.Translate(strings.Join(c.commonLabels(), " ")), "yes no y n true false")
+			isYesOrNo := hasOnly(vocabulary.Translate(strings.Join(c.commonLabels(), " ")), "yes no y n true false")
 			return len(c.labels) > 0 && (c.says("status "+field) || !c.says(traits) && !isYesOrNo && (c.says("state") &&
 				len(c.labels) <= 15 || isRepeated && !c.isRead && !c.isTime() && !c.hasCurrencies()))
 		}), func(c *column) bool { return c.says(field) || field == "status" && c.hasKnownLabel() })
@@ -116,11 +116,10 @@ func (t *table) candidates(field string) []*column {
 var clock = regexp.MustCompile(`^\d+:\d\d`)
 
 // Words in the names of columns: those that describe goods or places, and those that name an order or a buyer.
-const (
-	traits = `size color colour brand department category subcategory gender product item sku title description city
-		country region province address zip pin postal postcode method channel`
-	documents = "order invoice receipt ticket bill transaction sale basket cart document reference voucher"
-	buyers    = "customer buyer client user username email member"
+var (
+	traits    = vocabulary.List("traits of products")
+	documents = vocabulary.List("documents")
+	buyers    = vocabulary.List("buyers")
 )
 
 func likeliestFirst(columns []*column, isLikely func(*column) bool) []*column {
@@ -345,5 +344,5 @@ func (c *column) hasCurrencies() bool {
 	isCode := func(label string) bool { return len(label) == 3 && sheet.Currencies(label) != nil }
 	n := count(c.commonLabels(), isCode)
 	return c.says("currency curr ccy") && c.currencies() != nil ||
-		n > 0 && n == len(c.labels) && !hasOnly(infer.Translate(strings.Join(c.commonLabels(), " ")), "all top cup pen gel")
+		n > 0 && n == len(c.labels) && !hasOnly(vocabulary.Translate(strings.Join(c.commonLabels(), " ")), "all top cup pen gel")
 }

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"weir/topology/event/infer"
 	"weir/topology/sheet/detect"
 	"weir/topology/sheet/join"
+	"weir/topology/vocabulary"
 )
 
 // Limits on what is kept of the tables.
@@ -54,7 +54,7 @@ func newTable(from Table, set *Tables) *table {
 	if from.IsGuess && t.m.Columns["total"] != "" { // the total may still lack a part that is read beside it
 		t.m.Columns = maps.Clone(t.m.Columns)
 		maps.DeleteFunc(t.m.Columns, func(field, _ string) bool {
-			return infer.HasAny([]string{field}, "shipping tax discount")
+			return vocabulary.HasAny([]string{field}, "shipping tax discount")
 		})
 	}
 	read := t.m.Reads(from.Header)

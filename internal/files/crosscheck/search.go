@@ -12,9 +12,9 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"weir/topology/event"
-	"weir/topology/event/infer"
 	"weir/topology/sheet"
 	"weir/topology/sheet/join"
+	"weir/topology/vocabulary"
 )
 
 const (
@@ -225,7 +225,7 @@ func (s *search) sumsFor(t *table, cells []string, numbers []float64, byName map
 				steps, g.Statuses[c.name] = append(steps, own...), strings.Clone(value)
 			}
 		}
-		has := func(names ...string) bool { return infer.HasAny(steps, strings.Join(names, " ")) }
+		has := func(names ...string) bool { return vocabulary.HasAny(steps, strings.Join(names, " ")) }
 		if has(join.Ignored) {
 			return nil
 		}

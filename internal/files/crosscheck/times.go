@@ -11,6 +11,7 @@ import (
 	"weir/topology/event/infer"
 	"weir/topology/sheet"
 	"weir/topology/sheet/join"
+	"weir/topology/vocabulary"
 )
 
 const day = event.UnixMilli(24 * time.Hour / time.Millisecond)
@@ -133,7 +134,7 @@ func (t *table) steps(row int) (all []string) {
 }
 
 // unshipped are the words in a status that say that no parcel has left.
-const unshipped = "unshipped unfulfilled pending awaiting waiting processing hold new cancelled canceled"
+var unshipped = vocabulary.List("unshipped")
 
 // checkParcels asks about the dates of parcels that can't have left or arrived.
 func (t *table) checkParcels() (string, []Option) {
@@ -222,9 +223,9 @@ func (t *table) checkDispatch() (string, []Option) {
 	}) {
 		waits := map[string]bool{}
 		for label := range status.labels {
-			words := infer.Translate(label)
-			waits[label] = infer.HasAny(words, unshipped) && !infer.HasAny(words, "delivery pickup return refund") ||
-				infer.HasAny(words, "not to") && infer.HasAny(words, "ship shipped")
+			words := vocabulary.Translate(label)
+			waits[label] = vocabulary.HasAny(words, unshipped) && !vocabulary.HasAny(words, "delivery pickup return refund") ||
+				vocabulary.HasAny(words, "not to") && vocabulary.HasAny(words, "ship shipped")
 		}
 		waiting, dated, example := 0, 0, ""
 		for i := range t.rows {
@@ -270,7 +271,7 @@ func (t *table) checkZone() (string, []Option) {
 		}
 		options := []Option{t.option("time_zone", c)}
 		labels := slices.DeleteFunc(c.commonLabels(), func(label string) bool {
-			return label == t.m.TimeZone || t.m.TimeZone == "" && hasOnly(infer.Translate(label), "utc gmt etc z") &&
+			return label == t.m.TimeZone || t.m.TimeZone == "" && hasOnly(vocabulary.Translate(label), "utc gmt etc z") &&
 				!strings.ContainsAny(label, "123456789")
 		})
 		for _, label := range labels {

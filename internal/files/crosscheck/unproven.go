@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strings"
 
-	"weir/topology/event/infer"
 	"weir/topology/sheet/detect"
 	"weir/topology/sheet/join"
+	"weir/topology/vocabulary"
 )
 
 // The shop's figures settle everything in this file. Without them, only these checks keep such a wrong guess out.
@@ -234,7 +234,7 @@ func (t *table) difference(amount, rival *column, values, own []float64) (text s
 	sizes := map[*column][]float64{}
 	refunded := t.field("refunded") // an amount after refunds would lose them twice
 	for _, c := range t.amounts() {
-		isAdded := infer.HasAny([]string{c.meaning}, "tax shipping tip") || c.says("fee commission") ||
+		isAdded := vocabulary.HasAny([]string{c.meaning}, "tax shipping tip") || c.says("fee commission") ||
 			c.meaning == "" && rival.meaning == "" || c == refunded
 		if rival.meaning != "price" && c != rival && c != amount && (!c.isRead || c == refunded) && len(addends) < 10 &&
 			(isAdded || c.meaning == "discount") {

@@ -5,16 +5,16 @@ import (
 	"strings"
 
 	"weir/topology/spelling"
+	"weir/topology/vocabulary"
 )
 
 // A name means what the object around it says: a fingerprint is a card's or a device's, and an amount may be the tax.
 
-const (
-	ofOthers = "seller merchant vendor supplier store shop warehouse driver courier agent employee restaurant"
-	ofPeople = "customer user buyer shopper account address"
-	ofCards  = "card method instrument issuer"
-	notTotal = `tax taxes vat shipping delivery discount discounts fee fees tip coupon voucher promotion balance wallet
-		limit loyalty previous old before ` + ofPeople
+var (
+	ofOthers = vocabulary.List("other parties")
+	ofPeople = vocabulary.List("people")
+	ofCards  = vocabulary.List("cards")
+	notTotal = vocabulary.List("not totals") + ofPeople
 )
 
 // foreignOwners lists, by field, the words in an enclosing object's name that rule a column out.
@@ -46,8 +46,8 @@ func (g *guess) isForeign(c *column, field string) bool {
 	for _, parent := range c.steps[:len(c.steps)-1] {
 		words := wordsOf(parent)
 		isOrder := slices.ContainsFunc(words, func(word string) bool { return streamOf(word) == "order" })
-		isTaxed := HasAny(words, "with incl including inc after")
-		if HasAny(words, foreignOwners[field]) && !isOrder && !isTaxed {
+		isTaxed := hasAny(words, "with incl including inc after")
+		if hasAny(words, foreignOwners[field]) && !isOrder && !isTaxed {
 			return true
 		}
 	}
@@ -56,7 +56,7 @@ func (g *guess) isForeign(c *column, field string) bool {
 
 // namesService reports whether a value looks like the sender of an event, such as order-service or /orders.
 func namesService(value string) bool {
-	return strings.ContainsAny(value, "/:") || HasAny(wordsOf(value), "service svc microservice")
+	return strings.ContainsAny(value, "/:") || hasAny(wordsOf(value), "service svc microservice")
 }
 
 // alias is another name of a column, which counts for some fields. Without any, it counts for all.
@@ -86,7 +86,7 @@ func valueObjectAlias(path string, steps []string) []alias {
 }
 
 // cardParts are the folded names of fields that only a card has.
-var cardParts = strings.Fields("last4 lastfour cardlast4 expmonth expirymonth expyear cardbrand")
+var cardParts = vocabulary.Words("parts of cards")
 
 // markCards names the fields of an object that is a card as the card's, even if the object has another name.
 func (t *table) markCards() {
@@ -99,7 +99,7 @@ func (t *table) markCards() {
 		if name != "fingerprint" && (n == 0 || name != "country" && name != "funding") {
 			continue
 		}
-		if n > 0 && HasAny(wordsOf(c.steps[n-1]), ofCards) || slices.ContainsFunc(t.columns, isSibling) {
+		if n > 0 && hasAny(wordsOf(c.steps[n-1]), ofCards) || slices.ContainsFunc(t.columns, isSibling) {
 			c.names, c.translations = []string{"card" + name}, nil
 		}
 	}

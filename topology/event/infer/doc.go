@@ -7,12 +7,10 @@
 //	infer.go       the entry points, and the order of the steps
 //	shape.go       the proposal that they return
 //	columns.go     collects the paths in the samples and their values
-//	names.go       common field names, and how they are scored
+//	names.go       scores a path with package vocabulary
 //	german.go      German compounds and statuses
-//	vocabulary.go  words in other languages, for records and tables alike
-//	wider.go       further words, for tables whose ids are settled
-//	translated.go  applies that vocabulary to records
-//	headers.go     the same names and statuses, for the columns of tables
+//	translated.go  scores a path in other languages
+//	headers.go     the same types, times and statuses, for the columns of tables
 //	payer.go       the columns of tables that identify a card, a device or a network
 //	context.go     what the object around a field says about its meaning
 //	envelopes.go   CloudEvents, outbox tables, keys and headers

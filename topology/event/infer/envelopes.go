@@ -7,6 +7,7 @@ import (
 
 	"weir/topology/event"
 	"weir/topology/spelling"
+	"weir/topology/vocabulary"
 )
 
 // CloudEvents, outbox tables and Kafka's headers describe the event, not the order. Their "id" is the event's, and
@@ -29,13 +30,7 @@ const (
 )
 
 // roles lists the folded names of an envelope's fields, by role.
-var roles = namesOf(roleID + `: id eventid messageid uuid
-` + roleType + `: type eventtype eventname messagetype typeid detailtype
-` + roleTime + `: time timestamp eventtime createdat occurredat occurredon
-` + roleSubject + `: aggregateid subject entityid streamid
-` + roleAggregate + `: aggregatetype entitytype
-` + roleOther + `: source specversion datacontenttype dataschema
-`)
+var roles = vocabulary.Groups("fields of envelopes")
 
 // markEnvelope gives the fields of the records' envelope their roles.
 func (t *table) markEnvelope() {

@@ -7,6 +7,7 @@ import (
 
 	"weir/topology/event"
 	"weir/topology/spelling"
+	"weir/topology/vocabulary"
 )
 
 // find returns the best column for a field, and its score. It searches the array with the given path. If the path is
@@ -21,7 +22,7 @@ func (g *guess) find(field, list string) (*column, float64) {
 // bestBy returns the column with the best name for a field among those whose values fit, and its score.
 func (g *guess) bestBy(score func(*column, string) float64, field, list string) (best *column, sure float64) {
 	for _, c := range g.columns {
-		if _, isID := entities[field]; isID && field != "order_id" && c == g.chosen["order_id"] {
+		if slices.Contains(vocabulary.IDFields, field) && field != "order_id" && c == g.chosen["order_id"] {
 			continue
 		}
 		if c.list == list && score(c, field) > max(sure, minScore) {
@@ -123,7 +124,7 @@ func (g *guess) withAlternatives(field string, c *column) string {
 // others finds the optional fields. One column can feed several fields: an order's country is often its shipping
 // country.
 func (g *guess) others() {
-	for _, field := range slices.Sorted(maps.Keys(commonNames)) {
+	for _, field := range slices.Sorted(maps.Keys(fieldNames)) {
 		if g.chosen[field] != nil || field == "id" || field == "type" || !g.fields[field] {
 			continue
 		}

@@ -6,15 +6,8 @@ import (
 
 	"weir/topology/event"
 	"weir/topology/spelling"
+	"weir/topology/vocabulary"
 )
-
-// Words splits a name such as OrderDate or order_date into lowercase words, translating German ones.
-func Words(name string) []string { return wordsOf(name) }
-
-// NameScore returns how well the name of a table's column matches one of weir's fields, from 0 to 1.
-func NameScore(name, field string) float64 {
-	return (&column{path: name, last: name, names: []string{spelling.Fold(name)}}).nameScore(field)
-}
 
 // IsEventName reports whether text identifies an event type without further context, as order_placed does.
 func IsEventName(text string) bool { return isEventName(text) }
@@ -29,12 +22,11 @@ func EventType(name string) (t event.Type, stream string) {
 
 // MayChangeSales reports whether an event's name has a word for money or for a setback.
 func MayChangeSales(name string) bool {
-	return namesPayment(name) || HasAny(wordsOf(spaced(name)), setbackWords+" "+moneyWords)
+	return namesPayment(name) || hasAny(wordsOf(spaced(name)), setbackWords+" "+moneyWords)
 }
 
 // moneyWords are the words in a type that suggest it would change Sales.
-const moneyWords = `payment paid pay refund refunded charge charged credit credited reversed billed return returned
-	deleted removed added adjusted discount amount price`
+var moneyWords = vocabulary.List("changes of money")
 
 // IsWrapper reports whether an object of this name only wraps a record, and says nothing about it.
 func IsWrapper(name string) bool {
@@ -70,36 +62,23 @@ var timeWords = []struct{ field, words string }{
 // "Date Shipped".
 func TimeField(words []string) string {
 	for _, of := range timeWords {
-		if HasAny(words, of.words) {
+		if hasAny(words, of.words) {
 			return of.field
 		}
 	}
 	return AnyTime
 }
 
-// HasAny reports whether one of the words is in a space-separated list.
-func HasAny(words []string, list string) bool {
-	for word := range strings.FieldsSeq(list) {
-		if slices.Contains(words, word) {
-			return true
-		}
-	}
-	return false
-}
-
 // isLaterTime reports whether the column's name rules it out as the time of an order. A payment's time is close enough.
 func (c *column) isLaterTime() bool {
-	return !slices.Contains([]string{AnyTime, "created_at", "paid_at", "updated_at"}, TimeField(Translate(c.last)))
+	return !slices.Contains([]string{AnyTime, "created_at", "paid_at", "updated_at"}, TimeField(vocabulary.Translate(c.last)))
 }
 
 // Words in a status that say that nothing has happened yet, and that it is over.
-const (
-	notYet = `not no un non awaiting await waiting pending ready to be requested request unpaid unshipped unfulfilled
-		undelivered due overdue`
-	underWay = `new open placed created ordered confirmed submitted accepted processing process progress preparing hold
-		packed packing picking backorder backordered review resolved active invoiced unavailable delayed late scheduled
-		partial partially shipping approved suspected cod issued assigned early time ontime printed`
-	over = "complete completed closed done finished success successful succeeded"
+var (
+	notYet   = vocabulary.List("not yet")
+	underWay = vocabulary.List("under way")
+	over     = vocabulary.List("over")
 )
 
 // Status returns what has happened to an order, payment or shipment (the stream) that has this status, and whether
@@ -108,41 +87,41 @@ const (
 func Status(words []string, stream string) (t event.Type, known bool) {
 	first := words[:min(1, len(words))]
 	switch {
-	case HasAny(words, "returned rto") && !HasAny(first, notYet):
+	case hasAny(words, "returned rto") && !hasAny(first, notYet):
 		if stream == "payment" {
 			return event.PaymentRefunded, true
 		}
 		return event.ShipmentReturned, true
-	case HasAny(first, "shipped") && !HasAny(words, "delivered"), HasAny(words, "transit way picked"),
-		HasAny(words, "out") && HasAny(words, "delivery"):
+	case hasAny(first, "shipped") && !hasAny(words, "delivered"), hasAny(words, "transit way picked"),
+		hasAny(words, "out") && hasAny(words, "delivery"):
 		return event.ShipmentDispatched, true
-	case HasAny(words, "delivered") && !HasAny(words, "not") && !HasAny(first, notYet):
+	case hasAny(words, "delivered") && !hasAny(words, "not") && !hasAny(first, notYet):
 		return event.ShipmentDelivered, true
-	case HasAny(words, "cancelled canceled void voided") && !HasAny(words, "not"):
+	case hasAny(words, "cancelled canceled void voided") && !hasAny(words, "not"):
 		return event.OrderCancelled, true
-	case HasAny(words, notYet):
+	case hasAny(words, notYet):
 		return 0, true
-	case HasAny(words, "partial partially partly"): // the status doesn't say how much
-		return 0, !HasAny(words, "paid refunded refund")
+	case hasAny(words, "partial partially partly"): // the status doesn't say how much
+		return 0, !hasAny(words, "paid refunded refund")
 	case slices.Equal(words, []string{"payment", "accepted"}), strings.Join(words, "") == "paidout",
 		slices.Equal(words, []string{"remote", "payment", "accepted"}): // PrestaShop and Mollie
 		return event.PaymentCaptured, true
 	case slices.Equal(words, []string{"expired"}) && stream != "shipment":
 		return event.OrderCancelled, true
-	case HasAny(words, "refund") && HasAny(words, over) && !HasAny(words, "closed"):
+	case hasAny(words, "refund") && hasAny(words, over) && !hasAny(words, "closed"):
 		return event.PaymentRefunded, true
-	case stream == "order" && HasAny(words, over):
+	case stream == "order" && hasAny(words, over):
 		return event.OrderUpdated, true
-	case stream == "order" && HasAny(words, "failed declined denied rejected") && !HasAny(words, "delivery"):
+	case stream == "order" && hasAny(words, "failed declined denied rejected") && !hasAny(words, "delivery"):
 		return event.PaymentFailed, true
-	case stream == "shipment" && HasAny(words, over):
+	case stream == "shipment" && hasAny(words, over):
 		return event.ShipmentDelivered, true
-	case stream == "payment" && HasAny(words, over):
+	case stream == "payment" && hasAny(words, over):
 		return event.PaymentCaptured, true
 	}
 	switch t = typeOf(strings.Join(words, " "), stream); t {
 	case 0:
-		return 0, HasAny(words, underWay)
+		return 0, hasAny(words, underWay)
 	case event.OrderCreated, event.OrderUpdated, event.PaymentAttempted, event.ShipmentCreated, event.ShipmentFailed:
 		return 0, len(words[0]) > 1 // not Debezium's c, r and u
 	}

@@ -7,10 +7,11 @@ import (
 
 	"weir/topology/event"
 	"weir/topology/spelling"
+	"weir/topology/vocabulary"
 )
 
 // lineLists are common names for an order's array of line items.
-var lineLists = strings.Fields("items lineitems lines orderlines orderitems products positions cart basket")
+var lineLists = vocabulary.Words("lines of records")
 
 func (g *guess) lines() {
 	if !g.fields["items"] {
@@ -27,7 +28,7 @@ func (g *guess) lines() {
 		}
 		g.shape.Mapping.Fields["items"] = list
 		g.shape.Matches = append(g.shape.Matches, Match{"items", list, 1})
-		for _, field := range slices.Sorted(maps.Keys(commonNames)) {
+		for _, field := range slices.Sorted(maps.Keys(fieldNames)) {
 			if found, sure := g.findInLine(field, list); found != nil && strings.HasPrefix(field, "items.") {
 				g.take(field, found, sure)
 			}
@@ -65,7 +66,7 @@ func (g *guess) findInLine(field, list string) (*column, float64) {
 
 // isOfLines reports whether an array's name suggests line items.
 func (g *guess) isOfLines(list string) bool {
-	if words := g.nounsOf(list); len(words) == 1 && HasAny(words, "item product") {
+	if words := g.nounsOf(list); len(words) == 1 && hasAny(words, "item product") {
 		return true
 	}
 	name := spelling.Fold(list)

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"weir/topology/event"
+	"weir/topology/vocabulary"
 )
 
 // money finds the amount and currency columns, and detects the amount format.
@@ -62,7 +63,7 @@ func (g *guess) money() {
 func (g *guess) detectAmountFormat(s sample) {
 	c, field := s.column, s.field
 	notation, _ := s.best(notations.amounts)
-	if NamesCents(c.path) {
+	if vocabulary.NamesCents(c.path) {
 		notation = event.Mapping{Money: "minor"}
 	} else if example, isDecimal := s.pointOf(); example != "" && notation.DecimalMark == "," {
 		if isDecimal || g.shape.Mapping.DecimalMark == "." {
@@ -95,7 +96,7 @@ func (g *guess) doubt(field string) {
 // line items.
 func (g *guess) isUnitPrice(c *column) bool {
 	says := func(c *column, words ...string) bool {
-		name := Translate(c.path)
+		name := vocabulary.Translate(c.path)
 		return c.list == "" && !slices.Contains(name, "total") && !slices.Contains(name, "sum") &&
 			slices.ContainsFunc(name, func(word string) bool { return slices.Contains(words, word) })
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"weir/topology/event"
+	"weir/topology/vocabulary"
 )
 
 // notations lists the amount and time formats to try, most common first.
@@ -59,7 +60,7 @@ func (s sample) isWhole() bool {
 }
 
 // highValueCurrencies are currencies in which few orders cost 1000 or more.
-var highValueCurrencies = strings.Fields("AUD CAD CHF EUR GBP NZD USD")
+var highValueCurrencies = vocabulary.Words("currencies like the dollar")
 
 // isInCents reports whether integer amounts are so large, and their last two digits so varied, that they must be in
 // cents.

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"weir/topology/event"
+	"weir/topology/vocabulary"
 )
 
 // An event's type isn't always in one field. The topic payment-failed says it for all its records, and an event called
@@ -26,7 +27,7 @@ func typeOfTopic(name string) event.Type {
 	words := slices.DeleteFunc(wordsOf(name), func(word string) bool { return len(word) == 1 })
 	for i, word := range slices.Backward(words) {
 		switch stream := streamOf(word); {
-		case stream == "payment" && HasAny(words[i:], "request requests command commands") && !isOfRefunds(name):
+		case stream == "payment" && hasAny(words[i:], "request requests command commands") && !isOfRefunds(name):
 			return event.PaymentAttempted
 		case stream == "order" || stream == "payment" || stream == "shipment":
 			if isOfRefunds(name) {
@@ -38,7 +39,7 @@ func typeOfTopic(name string) event.Type {
 	return 0
 }
 
-func isOfRefunds(name string) bool { return HasAny(wordsOf(name), "refund refunds refunded") }
+func isOfRefunds(name string) bool { return hasAny(wordsOf(name), "refund refunds refunded") }
 
 // isDecidedByTopic reports whether the topic's name leaves no room for a status to say something else.
 func (g *guess) isDecidedByTopic() bool {
@@ -48,9 +49,9 @@ func (g *guess) isDecidedByTopic() bool {
 }
 
 // Words for a payment that went through. After the second group, the money may still have to be captured.
-const (
-	paidWords     = "charged collected made done executed complete finished succeed debited"
-	approvedWords = "approved confirmed accepted accept"
+var (
+	paidWords     = vocabulary.List("paid")
+	approvedWords = vocabulary.List("approved")
 )
 
 // typeOfValue returns the event type for a value of the type's column, or 0. The stream is that of a bare verb.
@@ -68,19 +69,19 @@ func (g *guess) typeOfVerb(c *column, value, stream string) event.Type {
 	}
 
 	words := wordsOf(value)
-	if i := slices.Index(words, "to"); i > 0 && HasAny(words[:i], "changed") { // OrderStatusChangedToPaid
+	if i := slices.Index(words, "to"); i > 0 && hasAny(words[:i], "changed") { // OrderStatusChangedToPaid
 		return typeOf(streamOfName(value)+" "+strings.Join(words[i+1:], " "), stream)
 	}
-	if HasAny(words, "item line") && streamOfName(value) == "order" && !isOfRefunds(value) {
+	if hasAny(words, "item line") && streamOfName(value) == "order" && !isOfRefunds(value) {
 		return 0 // about one of the order's lines
 	}
 	t := typeOfStatus(value, stream)
-	if t == event.PaymentCaptured && HasAny(words, "auth authorization authorisation authorize") &&
-		!HasAny(words, "capture") {
+	if t == event.PaymentCaptured && hasAny(words, "auth authorization authorisation authorize") &&
+		!hasAny(words, "capture") {
 		return event.PaymentAuthorized // the authorization has succeeded, not the payment
 	}
 	isPayment := streamOfName(value) == "payment" || streamOfName(value) == "" && stream == "payment"
-	if t == 0 && isPayment && HasAny(words, paidWords) && !HasAny(words, "not") && !isOfRefunds(value) {
+	if t == 0 && isPayment && hasAny(words, paidWords) && !hasAny(words, "not") && !isOfRefunds(value) {
 		return event.PaymentCaptured
 	}
 	return t
@@ -89,10 +90,10 @@ func (g *guess) typeOfVerb(c *column, value, stream string) event.Type {
 // typeOfRefundStatus returns payment.refunded for the status of a refund that went through, and 0 for any other.
 func typeOfRefundStatus(status string) event.Type {
 	t := typeOfStatus(status, "payment")
-	if HasAny(wordsOf(status), failureWords+" "+negationWords) {
+	if hasAny(wordsOf(status), failureWords+" "+negationWords) {
 		return 0
 	}
-	if t == event.PaymentCaptured || t == event.PaymentRefunded || HasAny(wordsOf(status), paidWords+" issued") {
+	if t == event.PaymentCaptured || t == event.PaymentRefunded || hasAny(wordsOf(status), paidWords+" issued") {
 		return event.PaymentRefunded
 	}
 	return 0
@@ -101,7 +102,7 @@ func typeOfRefundStatus(status string) event.Type {
 // isSuccessFlag reports whether a column says with true or false whether a payment went through.
 func isSuccessFlag(c *column) bool {
 	isOther := func(value string) bool { return value != "true" && value != "false" }
-	return c.list == "" && len(c.values) > 0 && HasAny(wordsOf(c.last), "success successful succeeded paid approved") &&
+	return c.list == "" && len(c.values) > 0 && hasAny(wordsOf(c.last), "success successful succeeded paid approved") &&
 		!slices.ContainsFunc(c.sortedValues(), isOther)
 }
 
@@ -114,8 +115,8 @@ func (g *guess) approvalsArePayments() {
 	for _, value := range g.chosen["type"].sortedValues() {
 		text := textOf(value)
 		isPayment := streamOfName(text) == "payment" || streamOfName(text) == "" && g.stream == "payment"
-		if isPayment && HasAny(wordsOf(text), approvedWords) && !HasAny(wordsOf(text), contraryWords) &&
-			!HasAny(wordsOf(g.name), setbackWords) && !isOfRefunds(text+" "+g.name) {
+		if isPayment && hasAny(wordsOf(text), approvedWords) && !hasAny(wordsOf(text), contraryWords) &&
+			!hasAny(wordsOf(g.name), setbackWords) && !isOfRefunds(text+" "+g.name) {
 			types[text] = event.PaymentCaptured.String()
 			g.shape.Unknown = slices.DeleteFunc(g.shape.Unknown, func(unknown string) bool { return unknown == text })
 			g.ask(text + " is read as payment.captured, so it counts in Sales. If the money is only reserved, " +
@@ -130,8 +131,8 @@ func (g *guess) createdRefundsAreRefunds() {
 		return
 	}
 	i := slices.IndexFunc(g.shape.Unknown, func(name string) bool {
-		return isOfRefunds(name) && HasAny(wordsOf(name), "created create "+approvedWords) &&
-			!HasAny(wordsOf(name), contraryWords)
+		return isOfRefunds(name) && hasAny(wordsOf(name), "created create "+approvedWords) &&
+			!hasAny(wordsOf(name), contraryWords)
 	})
 	if i < 0 {
 		return
@@ -151,7 +152,7 @@ func (g *guess) dropUselessType() {
 		return
 	}
 	words := wordsOf(g.shape.Unknown[0])
-	for len(words) > 1 && HasAny(words[len(words)-1:], "confirmation notification event message dto model avro") {
+	for len(words) > 1 && hasAny(words[len(words)-1:], "confirmation notification event message dto model avro") {
 		words = words[:len(words)-1]
 	}
 	if len(words) == 0 || streamOf(words[len(words)-1]) != g.stream {
@@ -168,7 +169,7 @@ func (g *guess) dropUselessType() {
 func (g *guess) transactionKind() *column {
 	for _, c := range g.columns {
 		if g.stream == "payment" && c.list == "" && len(c.in) == g.records &&
-			HasAny(wordsOf(c.last), "type kind operation") && slices.ContainsFunc(c.sortedValues(), isOfRefunds) {
+			hasAny(wordsOf(c.last), "type kind operation") && slices.ContainsFunc(c.sortedValues(), isOfRefunds) {
 			return c
 		}
 	}
@@ -182,9 +183,9 @@ func (g *guess) askAboutRefunds() {
 		return slices.ContainsFunc(g.shape.Matches, func(m Match) bool { return strings.Contains(m.Source, c.path) })
 	}
 	for _, c := range g.columns {
-		isAmount := isOfRefunds(c.list+" "+c.path) && HasAny(wordsOf(c.path), "amount total cents") &&
+		isAmount := isOfRefunds(c.list+" "+c.path) && hasAny(wordsOf(c.path), "amount total cents") &&
 			slices.ContainsFunc(c.sortedValues(), isNonZero)
-		isKind := HasAny(wordsOf(c.last), "type kind operation status state") && len(g.recordsOf(isRefund)) == 0 &&
+		isKind := hasAny(wordsOf(c.last), "type kind operation status state") && len(g.recordsOf(isRefund)) == 0 &&
 			slices.ContainsFunc(c.sortedValues(), isOfRefunds)
 		_, isNested := g.shape.Mapping.Each[c.list]
 		if (isAmount || isKind) && !isRead(c) && !isNested && !isOfRefunds(g.name) {
@@ -220,8 +221,8 @@ func (g *guess) findOutcomes() {
 		name := textOf(value)
 		t, _ := event.ParseType(g.shape.Mapping.Types[name])
 		isVerdict := (t == event.PaymentCaptured || t == event.PaymentRefunded) &&
-			HasAny(wordsOf(name), "processed completed received")
-		if t == 0 && HasAny(wordsOf(name), setbackWords) { // its status says whether the rollback succeeded
+			hasAny(wordsOf(name), "processed completed received")
+		if t == 0 && hasAny(wordsOf(name), setbackWords) { // its status says whether the rollback succeeded
 			continue
 		}
 		if t != 0 && t != event.OrderUpdated && t != event.PaymentAttempted && !isVerdict {
@@ -250,8 +251,8 @@ func (g *guess) outcomesOf(name string, records []int, needsAll bool) (all []out
 	for _, status := range g.columns {
 		stream := streamOfName(name)
 		words := wordsOf(status.last)
-		isOld := HasAny(wordsOf(status.path), "old previous prev from")
-		isStatus := HasAny(words, "status state result outcome") && !isOld || stream == "payment" && isSuccessFlag(status)
+		isOld := hasAny(wordsOf(status.path), "old previous prev from")
+		isStatus := hasAny(words, "status state result outcome") && !isOld || stream == "payment" && isSuccessFlag(status)
 		own := streamOfName(status.last)
 		isLacking := func(record int) bool { return !status.has(record) }
 		if stream == "" || !isStatus || status.list != "" || own != "" && own != stream && stream != "order" ||
@@ -339,7 +340,7 @@ func (g *guess) isStateLog() bool {
 	for _, value := range state.sortedValues() {
 		t := typeOfStatus(textOf(value), g.stream)
 		isPlaced, isLater = isPlaced || t == event.OrderCreated, isLater || t != 0
-		isWaiting = isWaiting || t == 0 && HasAny(wordsOf(value), "pending open initiated")
+		isWaiting = isWaiting || t == 0 && hasAny(wordsOf(value), "pending open initiated")
 	}
 	return isLater && (isWaiting || !isPlaced)
 }

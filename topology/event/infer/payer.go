@@ -7,23 +7,12 @@ import (
 	"strings"
 
 	"weir/topology/spelling"
+	"weir/topology/vocabulary"
 )
 
 // payerNames lists the folded names of the columns that identify whoever paid. A wrong guess would link strangers, so
 // only whole names count, and the values have to fit.
-var payerNames = namesOf(`
-number: card cardnumber cardno cardnum cardnr cc ccnum ccnumber creditcard creditcardnumber creditcardno pan cardpan
-  maskedpan maskedcard maskedcardnumber cardmask cartao numerocartao tarjeta kartennummer
-card.fingerprint: cardfingerprint cardhash cardtoken cardid panhash hashedcard creditcardid paymentfingerprint
-card.bin: cardbin bin iin cardiin creditcardbin binnumber
-card.last4: cardlast4 last4 lastfour cardlastfour cardlast4digits last4digits cclast4
-card.country: cardcountry issuercountry bincountry cardissuecountry
-client.ip: ip ipaddress ipaddr clientip browserip customerip customeripaddress userip buyerip shopperip remoteip
-  remoteaddr
-client.device_id: deviceid devicefingerprint devicehash deviceuuid clientdeviceid
-client.session_id: sessionid clientsessionid
-client.user_agent: useragent customeruseragent clientuseragent
-`)
+var payerNames = vocabulary.Groups("fields of payers")
 
 var (
 	cardNumber = regexp.MustCompile(`^\d{6}(\d{6,13}(\.0)?|(\d\d)?[*xX•#.]{2,}\d{4})$`)
@@ -40,7 +29,7 @@ func PayerField(name string, mostly func(test func(value string) bool) bool, row
 	are := func(form *regexp.Regexp) bool {
 		return mostly(func(value string) bool { return form.MatchString(ungrouped.Replace(value)) })
 	}
-	if HasAny(Words(name), "gift loyalty merchant seller store shop server terminal") {
+	if hasAny(wordsOf(name), "gift loyalty merchant seller store shop server terminal") {
 		return ""
 	}
 	field, fits := payerNamed(name), true
@@ -84,13 +73,13 @@ func payerNamed(name string) string {
 
 // NamesCard reports whether a column's name suggests that it may hold card numbers.
 func NamesCard(name string) bool {
-	return payerNamed(name) == "number" || HasAny(Words(name), "card cc pan")
+	return payerNamed(name) == "number" || hasAny(wordsOf(name), "card cc pan")
 }
 
 // Predicts reports whether a mark only says that a score is above a threshold, which makes it a prediction. The words
 // are those of the score's name.
 func Predicts(words []string, rows [][]string, score func(row []string) float64, isSet func(row []string) bool) bool {
-	if !HasAny(words, "score probability proba") {
+	if !hasAny(words, "score probability proba") {
 		return false
 	}
 	scores := map[bool][]float64{}

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"weir/topology/event"
+	"weir/topology/vocabulary"
 )
 
 // A name alone can't say whether its records place an order. ORDER_COMPLETED does if nothing came before it, and in a
@@ -114,13 +115,13 @@ func (k *kind) shares(other *kind) (n int) {
 }
 
 // laterWords are the verbs that only place an order if no earlier event does.
-const laterWords = "confirmed submitted received completed"
+var laterWords = vocabulary.List("later placing")
 
 // clearlyPlaces reports whether the kind's name leaves no doubt that its records are new orders.
 func (k *kind) clearlyPlaces() bool {
 	words := wordsOf(spaced(k.name()))
-	return k.is == event.OrderCreated && (k.isFixed || HasAny(words, "created create placed new") ||
-		!HasAny(words, laterWords) && len(strangeWords(k.name(), k.is)) == 0 && streamOfName(spaced(k.name())) != "")
+	return k.is == event.OrderCreated && (k.isFixed || hasAny(words, "created create placed new") ||
+		!hasAny(words, laterWords) && len(strangeWords(k.name(), k.is)) == 0 && streamOfName(spaced(k.name())) != "")
 }
 
 // placeOrders chooses the records that place the orders, and reads the others that would do so again as later steps.
@@ -141,7 +142,7 @@ func (r *reconciler) placeOrders() {
 		i := slices.IndexFunc(placing, func(p *kind) bool { return p.shares(k)*2 > len(k.sent) })
 		switch {
 		case i < 0 || slices.Contains(placing, k):
-		case k.is == event.OrderCreated && (HasAny(wordsOf(spaced(k.name())), laterWords) || !placing[i].hasMoney):
+		case k.is == event.OrderCreated && (hasAny(wordsOf(spaced(k.name())), laterWords) || !placing[i].hasMoney):
 			r.change(k, event.OrderUpdated)
 		case k.is == event.OrderCreated,
 			isSaga && k.is == event.InventoryChanged && k.hasAmount, // its quantities are the order's, not the stock
@@ -183,7 +184,7 @@ func (r *reconciler) earliest() (best *kind) {
 	isAnswered := slices.ContainsFunc(r.kinds, func(k *kind) bool { return k.topic != best.topic && k.shares(best) > 0 })
 	isOpen := best.is == 0 && (isAnswered || !namesPayment(best.name())) || best.is == event.OrderUpdated ||
 		best.is == event.PaymentAttempted && isAnswered
-	if !isOpen || best.isFixed || HasAny(name, setbackWords+" refund refunds") {
+	if !isOpen || best.isFixed || hasAny(name, setbackWords+" refund refunds") {
 		return nil
 	}
 	return best
@@ -192,12 +193,12 @@ func (r *reconciler) earliest() (best *kind) {
 // payAtTheEnd reads the happy end of a saga as the payment, if paying is one of its steps but none reports the money.
 func (r *reconciler) payAtTheEnd(start *kind) {
 	isPaying := func(k *kind) bool {
-		return namesPayment(k.name()) || HasAny(wordsOf(k.name()), "balance wallet credit debit")
+		return namesPayment(k.name()) || hasAny(wordsOf(k.name()), "balance wallet credit debit")
 	}
 	ends := r.where(func(k *kind) bool {
 		words := wordsOf(spaced(k.name()))
 		return k != start && !k.isFixed && k.shares(start) > 0 && (k.is == 0 || k.is == event.OrderUpdated) &&
-			HasAny(words, "finish finished complete completed") && !HasAny(words, contraryWords)
+			hasAny(words, "finish finished complete completed") && !hasAny(words, contraryWords)
 	})
 	if len(ends) == 1 && slices.ContainsFunc(r.kinds, isPaying) {
 		r.change(ends[0], event.PaymentCaptured)
@@ -251,7 +252,7 @@ func (r *reconciler) questionNames(t Topic) {
 
 // isMissed reports whether the records are ignored, although they may change the figures of their orders.
 func (k *kind) isMissed() bool {
-	isSetback := HasAny(wordsOf(spaced(cmp.Or(k.value, k.topic))), setbackWords)
+	isSetback := hasAny(wordsOf(spaced(cmp.Or(k.value, k.topic))), setbackWords)
 	return k.is == 0 && len(k.sent) > 0 && (k.hasAmount || isSetback)
 }
 

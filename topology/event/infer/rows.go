@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"weir/topology/event"
+	"weir/topology/vocabulary"
 )
 
 // A database row is updated in place as its order is paid, shipped or cancelled. One record therefore implies several
@@ -39,11 +40,10 @@ var usualStates = map[string][]string{
 }
 
 // stateNames are the folded names of status columns.
-var stateNames = strings.Fields(`status state orderstatus orderstate paymentstatus paymentstate shipmentstatus
-	shipmentstate fulfillmentstatus`)
+var stateNames = vocabulary.Words("status fields")
 
 // changedNames are the folded names of last-modified columns.
-var changedNames = strings.Fields("updatedat modifiedat updatedon lastupdated lastmodified changedat updated modified")
+var changedNames = vocabulary.Words("times of changes")
 
 // named returns the first column outside any array that has one of these names, or nil.
 func (g *guess) named(names []string) *column {
@@ -89,7 +89,7 @@ func (g *guess) isRow() bool {
 }
 
 // eventTimes are folded names of time columns that are typical of events but not of database rows.
-var eventTimes = strings.Fields("timestamp ts eventtime eventtimestamp occurredat")
+var eventTimes = vocabulary.Words("times of events")
 
 // isOrderList reports whether the records are a snapshot of orders with their current status: no order appears twice,
 // and some are paid, shipped or cancelled.
@@ -210,10 +210,10 @@ func germanStates(stream string) (states []string) {
 
 func (r *rows) meaningOf(state string) event.Type {
 	over := []string{"complete", "completed", "closed", "done"}
-	if r.stream == "order" && slices.Contains(over, strings.Join(Translate(state), "")) {
+	if r.stream == "order" && slices.Contains(over, strings.Join(vocabulary.Translate(state), "")) {
 		return event.ShipmentDispatched
 	}
-	if r.stream == "payment" && HasAny(wordsOf(state), paidWords) && typeOfStatus(state, r.stream) == 0 {
+	if r.stream == "payment" && hasAny(wordsOf(state), paidWords) && typeOfStatus(state, r.stream) == 0 {
 		return r.typeOfValue(r.state, state, r.stream)
 	}
 	return r.heed(typeOfStatus(state, r.stream), state, r.stream)

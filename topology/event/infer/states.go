@@ -9,6 +9,7 @@ import (
 
 	"weir/topology/event"
 	"weir/topology/spelling"
+	"weir/topology/vocabulary"
 )
 
 // stateColumn returns the row's status column, or nil.
@@ -85,7 +86,7 @@ func (g *guess) isCancelledPayment(c *column, value string) bool {
 		return false
 	}
 	name := wordsOf(c.last)
-	return (g.isShop || len(name) > 1) && name[0] != "order" && !slices.Contains(Translate(value), "order")
+	return (g.isShop || len(name) > 1) && name[0] != "order" && !slices.Contains(vocabulary.Translate(value), "order")
 }
 
 // missingTypeReason explains to the user why all records get the same type.
@@ -120,7 +121,7 @@ func (g *guess) unseenTypes() {
 		}
 		isVerb := func(word string) bool { return streamOf(word) == "" && meaning(word, stream) != 0 }
 		before := words[:len(words)-1]
-		if HasAny(before, contraryWords) || slices.ContainsFunc(before, isVerb) {
+		if hasAny(before, contraryWords) || slices.ContainsFunc(before, isVerb) {
 			continue // ORDER_PAID_SUCCESS is no model for ORDER_PAID_DISPUTED
 		}
 		for _, state := range rareStates[stream] {

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"slices"
 	"strings"
+
+	"weir/topology/vocabulary"
 )
 
 // products checks that the records can be read by the products package, which needs only a name or title.
@@ -26,14 +28,14 @@ func (g *guess) hasOnlyLines(name string) bool {
 	}
 	last := strings.TrimSuffix(words[len(words)-1], "s")
 	c, _ := g.find("items.product_id", "")
-	return c != nil && HasAny(append(g.nounsOf(name), last), "item line position")
+	return c != nil && hasAny(append(g.nounsOf(name), last), "item line position")
 }
 
 // ownLine maps a top-level product id, with its quantity and price, as the only line item of an order or inventory
 // event.
 func (g *guess) ownLine() {
 	product, sure := g.find("items.product_id", "")
-	isID := func(c *column) bool { return isIDOf("items.product_id", c.names[0]) }
+	isID := func(c *column) bool { return vocabulary.IsIDOf("items.product_id", c.names[0]) }
 	if product == nil || g.stream != "inventory" && !isID(product) && !slices.ContainsFunc(product.translations, isID) {
 		return
 	}

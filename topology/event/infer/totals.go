@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"weir/topology/event"
+	"weir/topology/vocabulary"
 )
 
 // carries reports whether a column is in any record whose type has the field. In a topic of mixed events, a payment's
@@ -28,7 +29,7 @@ func (g *guess) carries(c *column, field string) bool {
 func (g *guess) amountWhere(list string, test func(words []string) bool) *column {
 	for _, c := range g.columns {
 		words := wordsOf(c.path)
-		isOther := HasAny(words, "id currency code count quantity qty rate percent digits type items weight days")
+		isOther := hasAny(words, "id currency code count quantity qty rate percent digits type items weight days")
 		if c.list == list && c.role == "" && len(c.in) > 0 && !isOther && test(words) && g.fits("total", c) == 1 {
 			return c
 		}
@@ -39,9 +40,9 @@ func (g *guess) amountWhere(list string, test func(words []string) bool) *column
 // finalTotal returns the amount that the customer pays, if the records have one that differs from the given total.
 func (g *guess) finalTotal(total *column) *column {
 	isFinal := func(words []string) bool {
-		isTaxed := HasAny(words, "with incl including after") && HasAny(words, "tax vat discount")
-		isPart := HasAny(words, "sub subtotal shipping delivery") || HasAny(words, strings.Join(others, " ")) && !isTaxed
-		return HasAny(words, "total amount price") && (HasAny(words, "grand final payable gross") || isTaxed) && !isPart
+		isTaxed := hasAny(words, "with incl including after") && hasAny(words, "tax vat discount")
+		isPart := hasAny(words, "sub subtotal shipping delivery") || hasAny(words, strings.Join(others, " ")) && !isTaxed
+		return hasAny(words, "total amount price") && (hasAny(words, "grand final payable gross") || isTaxed) && !isPart
 	}
 	final := g.amountWhere("", isFinal)
 	if isFinal(wordsOf(total.path)) || final == nil || len(final.in) < len(total.in) || final.agreesWith(total) {
@@ -57,12 +58,12 @@ func (g *guess) checkTotal(total *column) *column {
 			" as what the customer pays. If it isn't, map the other (total)")
 		return final
 	}
-	isCount := func(c *column) bool { return c.list == "" && HasAny(wordsOf(c.last), "count units pieces") }
+	isCount := func(c *column) bool { return c.list == "" && hasAny(wordsOf(c.last), "count units pieces") }
 	if i := slices.IndexFunc(g.columns, isCount); i >= 0 && slices.Equal(wordsOf(total.last), []string{"price"}) {
 		g.ask("weir reads " + total.path + " as the order's total. If it is the price of one piece, write " +
 			total.path + " * " + g.columns[i].path + " (total)")
 	}
-	if HasAny(Translate(total.path), "subtotal sub") {
+	if hasAny(vocabulary.Translate(total.path), "subtotal sub") {
 		g.ask("weir reads " + total.path + " as the total, but it may lack taxes and shipping. If it does, add them " +
 			"with + (total)")
 	}
@@ -83,7 +84,7 @@ func (g *guess) computeTotal() *column {
 	}
 
 	isShipping := func(words []string) bool {
-		return HasAny(words, "shipping delivery") && HasAny(words, "cost fee price amount charge")
+		return hasAny(words, "shipping delivery") && hasAny(words, "cost fee price amount charge")
 	}
 	if shipping := g.amountWhere("", isShipping); shipping != nil {
 		formula += " + " + shipping.path + " | " + formula
@@ -121,13 +122,13 @@ func (g *guess) sumOfLines() (formula string, price *column) {
 
 // isLineTotal reports whether the words name the amount of a whole line, rather than the price of one piece.
 func isLineTotal(words []string) bool {
-	return HasAny(words, "total subtotal") && !HasAny(words, strings.Join(others, " ")+" unit")
+	return hasAny(words, "total subtotal") && !hasAny(words, strings.Join(others, " ")+" unit")
 }
 
 // preferRefundedAmount makes refunds read their own amount, where they also repeat that of the payment.
 func (g *guess) preferRefundedAmount() {
 	own := g.amountWhere("", func(words []string) bool {
-		return HasAny(words, "refund refunded") && HasAny(words, "amount total cents value")
+		return hasAny(words, "refund refunded") && hasAny(words, "amount total cents value")
 	})
 	source := g.shape.Mapping.Fields["amount"]
 	isOther := func(record int) bool { return g.typeAt(record) != event.PaymentRefunded }

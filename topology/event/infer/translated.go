@@ -6,6 +6,7 @@ import (
 
 	"weir/topology/event"
 	"weir/topology/spelling"
+	"weir/topology/vocabulary"
 )
 
 // A translation is weaker evidence than a common name: "pago" is a payment or "paid", and "estado" a status or a
@@ -15,7 +16,7 @@ import (
 // and in reverse, as in id_cliente. They have no last step, because a hint beside an unknown word proves nothing.
 func translations(path string, steps []string) (all []*column) {
 	last := steps[len(steps)-1]
-	words := Translate(last)
+	words := vocabulary.Translate(last)
 	// Translate drops digits, dt is usually a partition's day, and only Shopify's "name" is an order number.
 	if strings.ContainsAny(last, "0123456789") || last == "dt" || len(words) == 0 || strings.Join(words, "") == "name" {
 		return nil
@@ -25,7 +26,7 @@ func translations(path string, steps []string) (all []*column) {
 		for _, step := range slices.Backward(steps[:len(steps)-1]) {
 			parent := spelling.Fold(step)
 			if !slices.Contains(wrappers, parent) { // "data" isn't a date here
-				parent = strings.Join(Translate(step), "")
+				parent = strings.Join(vocabulary.Translate(step), "")
 			}
 			names = slices.Insert(names, 0, parent+names[0])
 		}
@@ -37,7 +38,7 @@ func translations(path string, steps []string) (all []*column) {
 
 // translatedScore is like nameScore, for the column's English names.
 func (c *column) translatedScore(field string) (best float64) {
-	if field == "id" || (field == "payment_id" || field == "shipment_id") && len(Translate(c.path)) < 2 {
+	if field == "id" || (field == "payment_id" || field == "shipment_id") && len(vocabulary.Translate(c.path)) < 2 {
 		return 0 // a bare "pago" or "entrega" is rarely an id
 	}
 	for _, translated := range c.translations {
@@ -58,7 +59,7 @@ func (g *guess) byName(field, list string) (*column, float64) {
 		return common, sure
 	}
 	translated, score := g.bestBy((*column).translatedScore, field, list)
-	if common == nil || score > sure && (score >= clearName || HasAny(Translate(common.last), "tax discount shipping")) {
+	if common == nil || score > sure && (score >= clearName || hasAny(vocabulary.Translate(common.last), "tax discount shipping")) {
 		return translated, score
 	}
 	return common, sure
@@ -77,8 +78,8 @@ func (g *guess) nounsOf(name string) (all []string) {
 	if !g.isTranslated {
 		return nil
 	}
-	for _, word := range Translate(name) {
-		all = append(all, Translate(strings.TrimSuffix(word, "s"))...)
+	for _, word := range vocabulary.Translate(name) {
+		all = append(all, vocabulary.Translate(strings.TrimSuffix(word, "s"))...)
 	}
 	return all
 }
@@ -86,7 +87,7 @@ func (g *guess) nounsOf(name string) (all []string) {
 // translateStatus returns a status as one English word, or "" if it has more. An unknown word may be a negation, as in
 // "belum dikirim".
 func translateStatus(value, stream string) string {
-	words := slices.DeleteFunc(Translate(value), func(word string) bool {
+	words := slices.DeleteFunc(vocabulary.Translate(value), func(word string) bool {
 		return slices.Contains([]string{"order", stream, "en", "em", "in"}, word)
 	})
 	if len(words) != 1 || len(words[0]) < 2 { // not Debezium's c, r, u and d

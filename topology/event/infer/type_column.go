@@ -128,7 +128,7 @@ func (g *guess) paymentOutcome() *column {
 	for _, c := range g.columns {
 		isKnown := func(value string) bool {
 			return g.typeOfValue(c, textOf(value), g.stream) != 0 ||
-				HasAny(wordsOf(value), approvedWords+" "+contraryWords) || isOfRefunds(value)
+				hasAny(wordsOf(value), approvedWords+" "+contraryWords) || isOfRefunds(value)
 		}
 		if g.stream == "payment" && g.inMost(c) &&
 			(isSuccessFlag(c) || g.isState(c) && slices.ContainsFunc(c.sortedValues(), isKnown)) {
@@ -148,7 +148,7 @@ func (g *guess) constantType() {
 			"topic out or map the field that says so (type)")
 		return
 	}
-	if g.topicType != 0 && (isContrary || g.stream != "payment" || !HasAny(wordsOf(g.name), approvedWords)) {
+	if g.topicType != 0 && (isContrary || g.stream != "payment" || !hasAny(wordsOf(g.name), approvedWords)) {
 		g.shape.Mapping.Constants["type"] = g.topicType.String()
 		g.assume("every record is read as " + g.topicType.String() + " because of the name " + g.name + " (constants)")
 		return

@@ -3,21 +3,14 @@ package infer
 import (
 	"slices"
 	"strings"
-	"unicode"
 
 	"weir/topology/event"
+	"weir/topology/vocabulary"
 )
 
 // nouns lists the words that identify each stream in type and topic names. Products are included although they have no
 // events.
-var nouns = map[string]string{
-	"order":     "order purchase checkout sale booking",
-	"payment":   "payment charge transaction capture refund dispute chargeback authorization authorisation invoice money psp",
-	"shipment":  "shipment shipping delivery parcel package fulfillment fulfilment tracking wms",
-	"account":   "account user customer member login signin signup auth authentication session identity credential",
-	"inventory": "inventory stock availability",
-	"product":   "product catalog catalogue article sku variant",
-}
+var nouns = vocabulary.Lists("nouns")
 
 // streamOf returns the stream that a singular or plural noun identifies, or "".
 func streamOf(noun string) string {
@@ -64,8 +57,7 @@ var verbs = map[string]map[event.Type]string{
 }
 
 // unambiguousVerbs identify an event type regardless of the stream: "order paid" is a payment event.
-var unambiguousVerbs = strings.Fields(`paid captured authorized authorised declined refunded refund disputed chargeback
-	dispatched shipped transit delivered returned fulfilled cancelled canceled placed`)
+var unambiguousVerbs = vocabulary.Words("unambiguous verbs")
 
 // isEventName reports whether text identifies an event type without further context, as order_placed does.
 func isEventName(text string) bool {
@@ -85,13 +77,13 @@ func typeOf(name, stream string) event.Type {
 	isCharge := slices.Contains([]event.Type{event.PaymentAttempted, event.PaymentAuthorized, event.PaymentCaptured,
 		event.PaymentFailed}, t)
 	switch {
-	case HasAny(words, "not nicht") && !strings.HasSuffix(t.String(), "failed"): // a failure may name its reason
+	case hasAny(words, "not nicht") && !strings.HasSuffix(t.String(), "failed"): // a failure may name its reason
 		return 0
-	case !isCharge || !HasAny(words, "refund refunds dispute chargeback"):
+	case !isCharge || !hasAny(words, "refund refunds dispute chargeback"):
 		return t
-	case t == event.PaymentCaptured && HasAny(words, "refund refunds"):
+	case t == event.PaymentCaptured && hasAny(words, "refund refunds"):
 		return event.PaymentRefunded
-	case HasAny(words, "dispute chargeback") && HasAny(words, "created received"):
+	case hasAny(words, "dispute chargeback") && hasAny(words, "created received"):
 		return event.PaymentDisputed
 	}
 	return 0 // such as refund_failed, which says nothing about the charge
@@ -125,25 +117,4 @@ func meaning(verb, stream string) event.Type {
 		}
 	}
 	return 0
-}
-
-// wordsOf splits a name such as PaymentCaptured, payment_captured or payment.captured into lowercase words, translating
-// German ones.
-func wordsOf(name string) []string {
-	var b strings.Builder
-	before := ' '
-	for _, r := range name {
-		if unicode.IsUpper(r) && unicode.IsLower(before) || !unicode.IsLetter(r) {
-			b.WriteByte(' ')
-		}
-		if unicode.IsLetter(r) {
-			b.WriteRune(unicode.ToLower(r))
-		}
-		before = r
-	}
-	words := strings.Fields(b.String())
-	for i, word := range words {
-		words[i] = inEnglish(word)
-	}
-	return words
 }

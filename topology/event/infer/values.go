@@ -8,25 +8,20 @@ import (
 
 	"weir/topology/event"
 	"weir/topology/spelling"
+	"weir/topology/vocabulary"
 )
 
 // byValues is the score of a column that is matched only by its values.
 const byValues = 0.6
 
 // The usual map lists common values, in folded form, for the fields that can be recognized by value.
-var usual = namesOf(`
-carrier: dhl dhlexpress ups fedex dpd gls hermes evri usps royalmail postnl colissimo chronopost mondialrelay correos bpost
-  poste inpost tnt deutschepost canadapost auspost
-method: card creditcard debitcard paypal klarna invoice applepay googlepay ideal sepa directdebit banktransfer
-  bancontact sofort giropay giftcard cash prepayment
-`)
+var usual = vocabulary.Groups("usual values")
 
 // otherTimes are words that mark a column as something other than the event time.
-var otherTimes = strings.Fields(`birth birthday expected expires expiry expiration promised until due deliver
-  delivery estimated eta valid registered since updated modified`)
+var otherTimes = vocabulary.Words("other times")
 
 // numbered lists generic names of columns that may hold an order number.
-var numbered = strings.Fields("ref reference no nr number code")
+var numbered = vocabulary.Words("numbered")
 
 // byValue finds a column for the field by its values, for when no name matches. Unrelated records also contain times
 // and numbers, so it runs only if there is other evidence of shop data.
@@ -70,8 +65,8 @@ func (g *guess) isOrderNumber(c *column) bool {
 	if !g.inMost(c) || c == g.chosen["time"] || c == g.chosen["type"] || isCurrency(c) || g.fits("time", c) == 1 {
 		return false
 	}
-	for field := range entities {
-		if field != "order_id" && isIDOf(field, spelling.Fold(c.last)) {
+	for _, field := range vocabulary.IDFields {
+		if field != "order_id" && vocabulary.IsIDOf(field, spelling.Fold(c.last)) {
 			return false // such as customerId
 		}
 	}
@@ -86,7 +81,7 @@ func (g *guess) isOrderNumber(c *column) bool {
 	}
 	isNumbered := slices.Contains(numbered, spelling.Fold(c.last)) || g.shape.Mapping.Constants["type"] != ""
 	return all >= 2 && len(c.values)*4 >= min(g.records, maxValues) && (shared || isNumbered) &&
-		!hinted("total", wordsOf(c.last))
+		vocabulary.Hint(c.last, "total") == 0
 }
 
 func isCurrency(c *column) bool {

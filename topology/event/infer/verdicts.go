@@ -5,28 +5,24 @@ import (
 	"strings"
 
 	"weir/topology/event"
+	"weir/topology/vocabulary"
 )
 
 // One word can turn a name into its opposite: ORDER_PAID_FAILED is no payment. The words that are known to do so win
 // wherever they stand. Any other word might do so too, so a name only counts without a question if all its words are
 // understood.
 
-const (
-	failureWords = `fail fails failed failure failures error errors errored decline declined reject rejected rejection
-		refused denied unsuccessful insufficient timeout timedout expired invalid aborted nok`
-	negationWords = "not no non nicht never cannot unable unpaid"
-	requestWords  = "request requests requested command commands cmd pending awaiting waiting required initiated"
-	reversalWords = `rollback rollbacked rolledback rolled revert reverted reverse reversed reversal undo undone
-		compensate compensated compensation cancel canceled cancelled cancellation void voided dlq dlt`
+var (
+	failureWords  = vocabulary.List("failures")
+	negationWords = vocabulary.List("negations")
+	requestWords  = vocabulary.List("requests")
+	reversalWords = vocabulary.List("reversals")
 
 	setbackWords  = failureWords + " " + reversalWords
 	contraryWords = setbackWords + " " + negationWords + " " + requestWords
 
 	// fillerWords say nothing about what happened.
-	fillerWords = `event events evt topic topics message messages msg stream queue log data dto model avro proto json
-		ndjson jsonl integration domain outbox service svc public prod production dev staging shop store ecommerce
-		commerce customer status state changed change updated update to is was has been successfully v intent billing
-		result results response responses reply replies confirmation notification`
+	fillerWords = vocabulary.List("fillers")
 )
 
 // spaced splits the words that a lowercase name runs together, as in ordercompleted. It returns other names unchanged.
@@ -38,7 +34,7 @@ func spaced(name string) string {
 			if !ok || len(rest) <= 2 {
 				continue
 			}
-			if typeOf(rest, noun) != 0 || HasAny([]string{rest}, contraryWords+" "+fillerWords) {
+			if typeOf(rest, noun) != 0 || hasAny([]string{rest}, contraryWords+" "+fillerWords) {
 				words[i], isSplit = noun+" "+rest, true
 			}
 		}
@@ -51,8 +47,8 @@ func spaced(name string) string {
 
 // verbLast turns a name such as paid-orders into "orders paid". It returns "" for a name of any other form.
 func verbLast(name string) string {
-	words := slices.DeleteFunc(wordsOf(name), func(word string) bool { return HasAny([]string{word}, fillerWords) })
-	if len(words) != 2 || streamOf(words[0]) != "" || !HasAny(words[1:], "orders payments") {
+	words := slices.DeleteFunc(wordsOf(name), func(word string) bool { return hasAny([]string{word}, fillerWords) })
+	if len(words) != 2 || streamOf(words[0]) != "" || !hasAny(words[1:], "orders payments") {
 		return ""
 	}
 	return words[1] + " " + words[0]
@@ -84,25 +80,25 @@ func heed(t event.Type, name, stream string) event.Type {
 		stream = of
 	}
 	isCharge := t == event.PaymentCaptured || t == event.PaymentAuthorized || t == event.PaymentAttempted ||
-		t == 0 && stream == "payment" && !HasAny(all, "refund refunds refunded dispute chargeback")
-	hasFailed, isReversed := HasAny(all, failureWords), HasAny(all, reversalWords)
+		t == 0 && stream == "payment" && !hasAny(all, "refund refunds refunded dispute chargeback")
+	hasFailed, isReversed := hasAny(all, failureWords), hasAny(all, reversalWords)
 
 	switch {
-	case isCharge && (isReversed || HasAny(own, negationWords) && !hasFailed):
+	case isCharge && (isReversed || hasAny(own, negationWords) && !hasFailed):
 		return 0
 	case isCharge && hasFailed:
 		return event.PaymentFailed
-	case t == event.PaymentCaptured && HasAny(own, requestWords):
+	case t == event.PaymentCaptured && hasAny(own, requestWords):
 		return event.PaymentAttempted
 	case t == event.PaymentRefunded:
 		// Alone, "reversed" is the refund. In "cancelled and refunded", it is the order that was cancelled.
-		isUndone := isReversed && (HasAny(all, "refund refunds") ||
-			HasAny(all, "refunded") && !HasAny(all, "cancelled canceled"))
-		if hasFailed || isUndone || HasAny(own, negationWords+" "+requestWords) {
+		isUndone := isReversed && (hasAny(all, "refund refunds") ||
+			hasAny(all, "refunded") && !hasAny(all, "cancelled canceled"))
+		if hasFailed || isUndone || hasAny(own, negationWords+" "+requestWords) {
 			return 0
 		}
-	case t == event.OrderCreated && (hasFailed || isReversed || HasAny(own, negationWords+" "+requestWords)),
-		t == event.OrderCancelled && hasFailed && HasAny(all, "cancel"):
+	case t == event.OrderCreated && (hasFailed || isReversed || hasAny(own, negationWords+" "+requestWords)),
+		t == event.OrderCancelled && hasFailed && hasAny(all, "cancel"):
 		return 0
 	}
 	return t
@@ -110,7 +106,7 @@ func heed(t event.Type, name, stream string) event.Type {
 
 // heed is like the function, and also minds the name of the topic.
 func (g *guess) heed(t event.Type, value, stream string) event.Type {
-	if t == event.PaymentCaptured && streamOfName(value) == "" && HasAny(wordsOf(spaced(g.name)), reversalWords) {
+	if t == event.PaymentCaptured && streamOfName(value) == "" && hasAny(wordsOf(spaced(g.name)), reversalWords) {
 		return 0 // the rollback has succeeded, not the payment
 	}
 	return heed(t, value, stream)
@@ -126,7 +122,7 @@ func strangeWords(name string, t event.Type) []string {
 	namespace, own := splitNamespace(name)
 	words := wordsOf(own)
 	for _, word := range wordsOf(strings.Join(namespace, " ")) {
-		if HasAny([]string{word}, contraryWords) {
+		if hasAny([]string{word}, contraryWords) {
 			words = append(words, word)
 		}
 	}
@@ -139,17 +135,17 @@ func strangeWords(name string, t event.Type) []string {
 		known += " issued created " + verbs["payment"][t]
 	}
 	return slices.DeleteFunc(words, func(word string) bool {
-		return slices.ContainsFunc([]string{word, strings.Join(Translate(word), "")}, func(word string) bool {
+		return slices.ContainsFunc([]string{word, strings.Join(vocabulary.Translate(word), "")}, func(word string) bool {
 			of := streamOf(word)
-			isOtherStep := HasAny([]string{word}, "authorization authorisation dispute chargeback")
-			return of == "order" || of == "payment" && t.IsPayment() && !isOtherStep || HasAny([]string{word}, known)
+			isOtherStep := hasAny([]string{word}, "authorization authorisation dispute chargeback")
+			return of == "order" || of == "payment" && t.IsPayment() && !isOtherStep || hasAny([]string{word}, known)
 		})
 	})
 }
 
 // namesPayment reports whether a name says that it is about paying.
 func namesPayment(name string) bool {
-	words := append(wordsOf(spaced(name)), Translate(name)...)
-	return HasAny(words, "pay paid captured charged settled debited billing") ||
+	words := append(wordsOf(spaced(name)), vocabulary.Translate(name)...)
+	return hasAny(words, "pay paid captured charged settled debited billing") ||
 		slices.ContainsFunc(words, func(word string) bool { return streamOf(word) == "payment" })
 }

@@ -5,18 +5,6 @@ import (
 	"testing"
 )
 
-func TestNamesCents(t *testing.T) {
-	for name, want := range map[string]bool{
-		"total_cents": true, "TOTALCENTS": true, "totalPrice.centAmount": true, "amountMinorUnits": true,
-		"Amount (pence)": true, "amount_paise": true, "betragcent": true,
-		"total": false, "percent": false, "tax_percents": false, "Recent Sales": false, "Minority share": false,
-	} {
-		if NamesCents(name) != want {
-			t.Errorf("NamesCents(%q) = %t", name, !want)
-		}
-	}
-}
-
 func TestTranslatedRecordsWithoutOrdersAreRejected(t *testing.T) {
 	for topic, record := range map[string]string{
 		"export":    `{"data":"2026-01-31","hora":"10:15:00","status":"Concluído","id_transacao":"T1"}`,

@@ -7,20 +7,15 @@ import (
 	"strings"
 
 	"weir/topology/spelling"
+	"weir/topology/vocabulary"
 )
 
 // The names of a label's columns, in any spelling. If a record has several, the first one counts. A column such as
 // "date" or "created_at" isn't among them, because it may be the order's.
 var (
-	orderColumns = []string{"order_id", "order", "order_number", "order_no", "order_reference", "order_ref",
-		"order_id_metadata", "order_number_metadata", "order_no_metadata", "order_reference_metadata", "order_metadata",
-		"metadata.order_id", "merchant_reference", "invoice_id", "transaction_id"}
-	verdictColumns = []string{"fraud", "is_fraud", "label", "fraudulent", "is_fraudulent", "fraud_flag", "fraud_label",
-		"tx_fraud", "event_label", "is_chargeback", "has_cbk", "cbk"}
-	timeColumns = []string{"known_at", "labelled_at", "labeled_at", "label_time", "label_date", "label_timestamp",
-		"reported_at", "report_date", "disputed_at", "dispute_date", "dispute_created", "dispute_created_at",
-		"dispute_created_date", "dispute_issue_date", "dispute_opened", "chargeback_at", "chargeback_date",
-		"case_filing_date"}
+	orderColumns   = vocabulary.Words("orders of labels")
+	verdictColumns = vocabulary.Words("verdicts of labels")
+	timeColumns    = vocabulary.Words("times of labels")
 
 	foldedOrders, foldedVerdicts, foldedTimes = fold(orderColumns), fold(verdictColumns), fold(timeColumns)
 

@@ -10,6 +10,7 @@ import (
 	"weir/topology/event/provider"
 	"weir/topology/sheet"
 	"weir/topology/spelling"
+	"weir/topology/vocabulary"
 )
 
 // proof is how clearly a record says that its order is fraud.
@@ -44,13 +45,11 @@ var (
 		cardholderdoesnotrecognize nocardholderauthorization otherfraudcardabsentenvironment fraudcardabsentenvironment
 		otherfraudcardpresentenvironment cardnotpresentfraud fraudcardnotpresent fraudulentuseofaccountnumber stolencard
 		cardstolen madewithstolencard madewithlostcard madewithcounterfeitcard accounttakeover cardtesting identitytheft`)
-	otherReasons = strings.Fields(`received described unacceptable unsatisfactory defective duplicate creditnot refund
-		cancel incorrect insufficient notprovided general customerinitiated noncompliant amountdiffers invalidaccount
-		merchandise notfraud nonfraud nofraud`)  // parts of reasons
-	otherCodes = []string{"11.", "12.", "13.", "4808", "4831", "4853"} // Visa, Mastercard
-	schemes    = strings.Fields("visa mc mastercard amex discover diners jcb")
+	otherReasons = vocabulary.Words("reasons other than fraud")          // parts of reasons
+	otherCodes   = []string{"11.", "12.", "13.", "4808", "4831", "4853"} // Visa, Mastercard
+	schemes      = vocabulary.Words("card schemes")
 
-	inquiries = strings.Fields("inquiry enquiry retrieval requestfor withdrawn") // parts of statuses
+	inquiries = vocabulary.Words("inquiries") // parts of statuses
 	statuses  = map[meaning][]string{
 		fraud:   strings.Fields("fraud fraudulent confirmedfraud notificationoffraud earlyfraudwarning"),
 		inquiry: {"rfi", "cancelled", "canceled"},

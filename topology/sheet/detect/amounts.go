@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"weir/topology/vocabulary"
 )
 
 // amounts holds a table's columns of money, by what their names say.
@@ -20,15 +22,10 @@ type amounts struct {
 }
 
 // Words in the names of numeric columns.
-const (
-	notMoney = numberWords + ` date time status method type name category weight volume days age rating score points year
-		month count quantity qty items units exchange conversion zip phone installments sequential flag sessions orders
-		transactions customers visits rep person agent team territory region channel office org store outlet
-		sequence zone address pincode postcode`
-	notSales = `profit margin fee commission balance income cogs earnings payout budget target forecast predicted
-		average avg mean lifetime ltv previous credit change saved savings outstanding remaining salary loan expense
-		expenses benefit stock inventory ratio percent share redeemed insurance ad marketing`
-	totalWords = "total subtotal amount sales sale revenue value sum gross net spent spend turnover gmv extended money"
+var (
+	notMoney   = numberWords + " " + vocabulary.List("not money")
+	notSales   = vocabulary.List("money that is no sale")
+	totalWords = vocabulary.List("totals")
 )
 
 // nameOfMoney returns what a column holds, to judge by its name, and a score among the columns of that sort.

@@ -11,10 +11,11 @@ import (
 	"weir/topology/event/infer"
 	"weir/topology/sheet"
 	"weir/topology/spelling"
+	"weir/topology/vocabulary"
 )
 
 // numberWords make a column's name that of an id.
-const numberWords = "id no nr number ref reference key code uuid guid"
+var numberWords = vocabulary.List("ids")
 
 // Scores of names, from 0 to 1.
 const (
@@ -61,7 +62,7 @@ func (t *table) findColumns() {
 	t.find("order_id", t.orderIDScore)
 	for _, c := range t.columns { // without an id, the columns that are read decide a row's
 		if t.hasOrderID() || t.fields["order_id"] != nil && c.isTime() {
-			c.words = infer.TranslateName(c.title)
+			c.words = vocabulary.TranslateName(c.title)
 		}
 	}
 	t.findTimes()
@@ -103,30 +104,13 @@ func when(condition bool, score float64) float64 {
 	return 0
 }
 
-// tableNames lists, most likely first, the folded names that only tables' columns have. They rank below infer's.
-var tableNames = map[string]string{
-	"items.id": `orderitemid orderlineid lineitemid orderdetailid orderdetailsid salesorderdetailid lineid orderlinenumber
-		salesorderlinenumber linenumber lineno orderlineitem invoicelineid`,
-	"email":       "email customeremail emailaddress buyeremail billingemail useremail",
-	"customer_id": "buyerusername username usernamepembeli",
-	"items.product_id": `productcardid itemsku lineitemsku customlabel skureferenceno menuitemid productname itemname
-		itemtitle producttitle productdetail coffeename`,
-	"items.category": "productline itemtype itemcategory productcategoryname maincategory genre",
-	"currency":       "ordercurrencycode currencyid",
-	"method":         "paymentmode modepayment payment paymentmethodtitle tendertype tender cashtype paymentoption",
-	"refund_id":      "refundid refundno refundnumber returnid creditnoteid creditnotenumber creditmemoid",
-	"country":        "ordercountry buyercountry posttocountry countryregion",
-	"region":         "shipstate shippingstate orderregion territory endcustomerstate buyerstate shiptostate",
-	"channel":        "orderchannel channelname purchasepoint",
-}
-
 // score returns how well the column's name matches a field.
 func (c *column) score(field string) float64 {
 	if field == "items.product_id" && c.words.only("id") || field == "payment_id" && c.words.only("ref charge") ||
 		in(field, "decline_code cancel_reason") && len(c.words) < 2 {
 		return 0 // too vague in a table
 	}
-	score := max(c.words.score(field), infer.NameScore(c.name, field), infer.NameScore(c.title, field))
+	score := max(c.words.score(field), vocabulary.ScoreName(c.name, field), vocabulary.ScoreName(c.title, field))
 	if strings.HasSuffix(field, "_id") && score > minScore && c.words.has(numberWords) {
 		score += 0.1 // ProductCode beats Product
 	}
@@ -134,10 +118,7 @@ func (c *column) score(field string) float64 {
 		c.words.only("currency code iso transaction order sale sales invoice purchase payment price amount total") {
 		score = max(score, 0.6)
 	}
-	if rank := slices.Index(strings.Fields(tableNames[field]), strings.Join(c.words, "")); rank >= 0 {
-		score = max(score, 0.7-0.01*float64(rank))
-	}
-	return score
+	return max(score, vocabulary.ScoreInTable(strings.Join(c.words, ""), field))
 }
 
 // fits reports whether the column's values suit a field.
@@ -265,7 +246,7 @@ func (t *table) quantityScore(c *column) float64 {
 }
 
 // timeNames are the words that make a column's name that of a time.
-const timeNames = "date time timestamp datetime ts at on created createdat updatedat day"
+var timeNames = vocabulary.List("times")
 
 // isTime reports whether the column holds times. Numbers count only if the name says so.
 func (c *column) isTime() bool {

@@ -1,7 +1,7 @@
 // Package detect proposes how to read a shop's tables, from the names of their columns and all of their values.
 //
 // Names nominate columns and values confirm them. What the values leave open becomes a Question, and every assumption
-// is reported in a sentence. Package infer supplies the common names and statuses.
+// is reported in a sentence. Package vocabulary supplies the words, and package infer the meaning of statuses.
 //
 //	proposal.go the answers that go in, and the proposal that comes out
 //	detect.go   the steps from tables to a proposal
@@ -20,6 +20,7 @@
 //	algebra.go  finds amounts by how columns add up, and asks if one may be a unit price
 //	flags.go    reads or doubts the columns that mark rows as returns, cancelled or not real
 //	statuses.go reads status columns
+//	log.go      reads a table that has a record for each thing that happened to an order
 //	types.go    tells sales from refunds and fees, by a column of types
 //	notation.go settles date order, decimal mark, currency and unit
 package detect

@@ -9,14 +9,15 @@ import (
 
 	"weir/topology/event"
 	"weir/topology/sheet/join"
+	"weir/topology/vocabulary"
 )
 
 // Words that mark a row as something other than a sale.
-const (
-	returnMarks = "return returns returned refund refunded"
-	cancelMarks = "cancel cancelled canceled cancellation void voided"
-	unrealMarks = "deleted test draft"
-	markFillers = "is was order invoice sale sales receipt transaction flag yn"
+var (
+	returnMarks = vocabulary.List("marks of returns")
+	cancelMarks = vocabulary.List("marks of cancellations")
+	unrealMarks = vocabulary.List("marks of unreal rows")
+	markFillers = vocabulary.List("fillers of marks")
 )
 
 // markOf returns the list of marks that one of the words is in, or "".

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"weir/topology/sheet/join"
+	"weir/topology/vocabulary"
 )
 
 // receiptMillis is how far apart the times of one receipt's lines can be.
@@ -128,9 +129,9 @@ func adoptLoneTable(tables []*table) {
 }
 
 // notShop are words that suggest a bank statement, a stock list or the shop's own spending.
-const notShop = "balance stock reorder salary ticker expense expenses debit withdrawal budget supplier"
+var notShop = vocabulary.List("not a shop")
 
-const notSalesTables = notShop + " " + productTables + " " + customerTables + " " + refundTables
+var notSalesTables = notShop + " " + productTables + " " + customerTables + " " + refundTables
 
 // adoptWithQuestions takes the largest table with times for orders if no table is of any use, and asks for the columns
 // that it lacks. Tables with the same header go with it.

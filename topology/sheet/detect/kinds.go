@@ -10,17 +10,18 @@ import (
 	"weir/topology/event/infer"
 	"weir/topology/sheet/join"
 	"weir/topology/spelling"
+	"weir/topology/vocabulary"
 )
 
 // Words in the names of tables.
-const (
-	orderTables    = "order orders sale sales invoice invoices receipt receipts purchases"
-	lineTables     = "item items line lines detail details positions"
-	paymentTables  = "payment payments charges"
-	refundTables   = "refund refunds refunded returns credit"
-	shipmentTables = "shipment shipments shipping delivery deliveries fulfillments"
-	productTables  = "product products item items menu catalog articles"
-	customerTables = "customer customers users clients"
+var (
+	orderTables    = vocabulary.List("tables of orders")
+	lineTables     = vocabulary.List("tables of lines")
+	paymentTables  = vocabulary.List("tables of payments")
+	refundTables   = vocabulary.List("tables of refunds")
+	shipmentTables = vocabulary.List("tables of shipments")
+	productTables  = vocabulary.List("tables of products")
+	customerTables = vocabulary.List("tables of customers")
 )
 
 // linked is the overlap at which two columns are taken to hold the same ids.

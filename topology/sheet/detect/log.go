@@ -9,6 +9,7 @@ import (
 	"weir/topology/event"
 	"weir/topology/event/infer"
 	"weir/topology/sheet/join"
+	"weir/topology/vocabulary"
 )
 
 // log describes a table whose rows say what happened to an order or a payment, and when.
@@ -23,7 +24,10 @@ type log struct {
 }
 
 // browsing are the words for what a customer does before there is an order.
-const browsing = "view viewed cart click clicked search searched wishlist browse login logout signup session"
+var browsing = vocabulary.List("browsing")
+
+// laterWords only place an order if no plainer word does.
+var laterWords = vocabulary.List("later placing")
 
 // findLog recognizes a log. If its records have no order id or no time, it marks the table as events.
 func (t *table) findLog() {
@@ -168,7 +172,7 @@ func (l *log) placing() []string {
 		meant, _ := infer.EventType(value)
 		return !l.isNamed || meant != event.OrderCreated
 	})
-	isLater := func(value string) bool { return wordsOf(value).has("confirmed submitted received completed") }
+	isLater := func(value string) bool { return wordsOf(value).has(laterWords) }
 	if plain := slices.DeleteFunc(slices.Clone(found), isLater); len(plain) > 0 {
 		return plain
 	}
@@ -277,6 +281,8 @@ func stepsOfName(name string) (_ []string, ok bool) {
 	w := statusOf(name)
 	status, isKnown := infer.Status(w, cmp.Or(stream, "order"))
 	switch {
+	case meant == event.OrderUpdated && isKnown && status == 0:
+		return []string{join.Changed}, true
 	case stream == "shipment" && (status == event.OrderCancelled || meant == event.ShipmentFailed):
 		return []string{}, true
 	case stream == "shipment" && isKnown:

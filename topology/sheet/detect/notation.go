@@ -15,6 +15,7 @@ import (
 	"weir/topology/event/infer"
 	"weir/topology/sheet"
 	"weir/topology/sheet/join"
+	"weir/topology/vocabulary"
 )
 
 const moneyFields = `total amount paid refunded disputed shipping tax discount items.price items.total items.discount
@@ -331,7 +332,7 @@ func (t *table) otherMark(c *column) string {
 func CurrenciesIn(name string) []string {
 	isBreak := func(r rune) bool { return !unicode.IsLetter(r) && !unicode.Is(unicode.Sc, r) }
 	parts := strings.FieldsFunc(name, isBreak)
-	for _, part := range slices.Backward(append(infer.Words(name), parts...)) {
+	for _, part := range slices.Backward(append(vocabulary.Split(name), parts...)) {
 		// Some codes are also words: ALL, TOP, CUP.
 		if found := sheet.Currencies(part); found != nil &&
 			!in(strings.ToLower(part), "all top cup try pen mad sos bob gel ft fr") {
@@ -469,7 +470,7 @@ func (t *table) unit(money []*column, answers Answers) string {
 	// Round amounts suggest whole units, unless they come from a database, which may well store cents.
 	unit, isStored := answers.Money, unicode.IsLower(rune(c.name[0]))
 	switch {
-	case infer.NamesCents(c.name):
+	case vocabulary.NamesCents(c.name):
 		unit = "minor"
 	case !isWhole:
 		return ""

@@ -11,6 +11,7 @@ import (
 	"weir/topology/event/infer"
 	"weir/topology/sheet/join"
 	"weir/topology/spelling"
+	"weir/topology/vocabulary"
 )
 
 // statusField is the key of Answers.Columns that names the column of statuses. Mappings have no such field.
@@ -232,8 +233,7 @@ func (t *table) hasCashOnDelivery(status *column, value string) bool {
 }
 
 // unsettled are the words in a status that leave no doubt that no money has moved yet.
-const unsettled = `not no un non unpaid pending awaiting await waiting requested created initiated started attempted new
-	open processing progress review hold due overdue scheduled`
+var unsettled = vocabulary.List("unsettled")
 
 // refundSteps returns the steps for the status of a refund, or nil if it doesn't say whether money has gone back.
 func refundSteps(value string, meant event.Type) []string {

@@ -8,18 +8,18 @@ import (
 	"strings"
 
 	"weir/topology/sheet/join"
+	"weir/topology/vocabulary"
 )
 
 // Words in a column that says what kind of transaction a row is.
-const (
-	saleTypes   = "sale sales order purchase invoice payment charge receipt sold"
-	refundTypes = "refund refunded return returned"
-	ledgerTypes = "payout fee label postage hold reserve" // between the shop and its marketplace, even if refunded
-	otherTypes  = "view cart click wishlist expense withdrawal deposit adjustment quote estimate void transfer"
-	bookTypes   = "purchase order payment receipt journal contra delivery debit consumption payroll" +
-		" rejections inward outward"
-	bookSales    = "sale sales invoice supply"
-	voucherWords = "voucher vch"
+var (
+	saleTypes    = vocabulary.List("types of sales")
+	refundTypes  = vocabulary.List("types of refunds")
+	ledgerTypes  = vocabulary.List("types of ledgers") // between the shop and its marketplace, even if refunded
+	otherTypes   = vocabulary.List("other types")
+	bookTypes    = vocabulary.List("types of day books")
+	bookSales    = vocabulary.List("sales of day books")
+	voucherWords = vocabulary.List("vouchers")
 )
 
 // typeField is the key of Answers.Columns that names the column of types. Mappings have no such field.

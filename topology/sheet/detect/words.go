@@ -4,15 +4,15 @@ import (
 	"slices"
 	"strings"
 
-	"weir/topology/event/infer"
+	"weir/topology/vocabulary"
 )
 
 // words are the parts of a name or a status, in lowercase English.
 type words []string
 
-func wordsOf(name string) words { return infer.Translate(name) }
+func wordsOf(name string) words { return vocabulary.Translate(name) }
 
-func statusOf(cell string) words { return infer.TranslateStatus(cell) }
+func statusOf(cell string) words { return vocabulary.TranslateStatus(cell) }
 
 // in reports whether a list, which is separated by spaces, has the word.
 func in(word, list string) bool {
@@ -38,5 +38,5 @@ func (w words) only(list string) bool {
 func (w words) score(field string) float64 {
 	reversed := slices.Clone(w)
 	slices.Reverse(reversed)
-	return max(infer.NameScore(strings.Join(w, ""), field), infer.NameScore(strings.Join(reversed, ""), field))
+	return max(vocabulary.ScoreName(strings.Join(w, ""), field), vocabulary.ScoreName(strings.Join(reversed, ""), field))
 }

@@ -132,6 +132,7 @@ const (
 	disputeClosed
 	ignored
 	placing
+	changing
 )
 
 // stepSpec describes a step.
@@ -166,6 +167,8 @@ func parseStep(name string) step {
 		return ignored
 	case Placed:
 		return placing
+	case Changed:
+		return changing
 	case Delivered, Returned:
 		return specNamed(name).step | dispatched
 	}

@@ -55,7 +55,7 @@ func foldLog(id string, rows []*row) []*row {
 		return others
 	}
 	for _, r := range heads {
-		r.steps, r.denied = whole.steps&^placing, 0
+		r.steps, r.denied = whole.steps&^(placing|changing), 0
 		r.values = slices.DeleteFunc(r.values, func(v value) bool {
 			return whole.has(v.field) && strings.HasSuffix(v.field, "_at") || slices.Contains(ownAmounts, v.field) ||
 				v.field == "time"
@@ -83,6 +83,13 @@ type orderLog struct {
 	rows []*row
 }
 
+// namesPlacing reports whether the log has a type of record that places an order.
+func (l *orderLog) namesPlacing() bool {
+	return slices.ContainsFunc(l.rows, func(r *row) bool {
+		return slices.ContainsFunc(r.in.statuses, func(s status) bool { return s.named&placing != 0 })
+	})
+}
+
 func recordsIn(rows []*row) [][]*row {
 	return groupBy(rows, func(r *row) [2]any { return [2]any{r.text("time"), r.steps} })
 }
@@ -95,8 +102,9 @@ func valueOf(record []*row) decimal.Decimal {
 	return sum(record, lineMoney...).Abs()
 }
 
-// describing returns the rows that say what the order consists of: those of the last record that places or changes it,
-// or else of the first one that has its value. Without a total, each product of a flat table has its own records.
+// describing returns the rows that say what the order consists of: those of the last record that changes it, or else
+// of the first one that has its value. In a log of bare statuses, each record is a new state, so the last one counts.
+// Without a total, each product of a flat table has its own records.
 func (l *orderLog) describing() (heads []*row) {
 	for _, rows := range groupBy(l.rows, func(r *row) string {
 		if r.in.file.Lines != "" || r.in.has("total") {
@@ -110,7 +118,8 @@ func (l *orderLog) describing() (heads []*row) {
 		})
 		at := 0
 		for i, record := range valued {
-			if record[0].steps&^placing == 0 {
+			if record[0].steps&changing != 0 || record[0].steps&placing != 0 && valued[at][0].steps&(placing|changing) == 0 ||
+				!l.namesPlacing() && record[0].steps&^(dispatched|delivered|paid) == 0 && record[0].has("total") {
 				at = i
 			}
 		}
@@ -124,9 +133,9 @@ func (l *orderLog) describing() (heads []*row) {
 			}
 		}
 		head := valued[at]
-		for _, later := range valued[at+1:] {
-			if !valueOf(later).Equal(valueOf(head)) {
-				noteAll(later, otherValues.about(l.id))
+		for i, other := range valued {
+			if !valueOf(other).Equal(valueOf(head)) && (i > at || head[0].steps&changing == 0) {
+				noteAll(other, otherValues.about(l.id))
 			}
 		}
 		if len(heads) > 0 && heads[0].steps != head[0].steps {
@@ -216,12 +225,11 @@ func (l *orderLog) addMoney(whole *row, s stepSpec, value decimal.Decimal) {
 
 // place says when the order was placed. It reports false, and refuses the records, if they make no order.
 func (l *orderLog) place(whole *row, heads []*row) bool {
-	namesPlacing := slices.ContainsFunc(l.rows[0].in.statuses, func(s status) bool { return s.named&placing != 0 })
 	stated, _ := timeSpan(l.rows, "created_at")
 	switch {
 	case stated.at != 0:
 		whole.add("created_at", stated.String())
-	case !namesPlacing:
+	case !l.namesPlacing():
 		whole.add("created_at", l.rows[0].text("time"))
 	case whole.steps&placing != 0:
 		whole.add("created_at", first(filter(l.rows, func(r *row) bool { return r.steps&placing != 0 }), "time"))

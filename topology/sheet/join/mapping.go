@@ -83,6 +83,7 @@ const (
 	Returned   = "returned"
 	Ignored    = "ignored" // not a step: the row is a draft or a test, and is skipped. Also a value of Rows
 	Placed     = "placed"  // only in a log: the record places its order
+	Changed    = "changed" // only in a log: the record has the order's new value
 
 	DisputeClosed = "dispute_closed" // with the result in the field dispute.outcome
 )

@@ -84,7 +84,7 @@ func (m *Mapping) checkFields() error {
 
 func (m *Mapping) checkStatuses() error {
 	var errs []error
-	names := []string{Ignored, Placed}
+	names := []string{Ignored, Placed, Changed}
 	for _, s := range stepSpecs {
 		names = append(names, s.name)
 	}
