@@ -31,7 +31,7 @@ func (s *survey) openJSON(ctx context.Context, f File, o Options) ([]*sheet.Tabl
 	if tables := namedTables(ctx, f, o.Tables); tables != nil {
 		return tables, nil
 	}
-	if hasEvent(ctx, f, o.Parser, sampleRecords) {
+	if hasEvent(ctx, f, o.Parser, sampleRecords) && !onlyResemblesOwn(ctx, f, o.Parser) {
 		s.events = append(s.events, f)
 		return nil, nil
 	}
@@ -50,6 +50,20 @@ func (s *survey) openJSON(ctx context.Context, f File, o Options) ([]*sheet.Tabl
 	return sheet.OpenJSON(ctx, f.Path, f.Name)
 }
 
+// onlyResemblesOwn reports whether some records happen to be valid in weir's format, while many have types that the
+// parser doesn't know, as with order.created beside order.paid.
+func onlyResemblesOwn(ctx context.Context, f File, p Parser) bool {
+	samples, unknown := samplesOf(ctx, f), 0
+	for _, record := range samples {
+		for _, err := range p.Events(jsonfile.Record{Data: record}) {
+			if m, ok := errors.AsType[*event.Malformed](err); ok && m.Reason == event.ReasonUnknownType {
+				unknown++
+			}
+		}
+	}
+	return unknown >= 3 && unknown*10 > len(samples) && hasEvent(ctx, f, ownFormat{}, sampleRecords)
+}
+
 // namedTables returns the tables of a JSON file if a mapping names the file and fits one of them, and otherwise nil.
 // Fitting alone isn't enough, because events may have the same fields as an export.
 func namedTables(ctx context.Context, f File, mappings []join.Mapping) []*sheet.Table {
@@ -57,7 +71,8 @@ func namedTables(ctx context.Context, f File, mappings []join.Mapping) []*sheet.
 		m.File, _, _ = strings.Cut(m.File, "!")
 		return m.File != "" && m.Names(f.Name)
 	}
-	if !slices.ContainsFunc(mappings, namesFile) || hasEvent(ctx, f, ownFormat{}, sampleRecords) {
+	if !slices.ContainsFunc(mappings, namesFile) ||
+		hasEvent(ctx, f, ownFormat{}, sampleRecords) && !onlyResemblesOwn(ctx, f, ownFormat{}) {
 		return nil
 	}
 	tables, _ := sheet.OpenJSON(ctx, f.Path, f.Name) // the next reader reports the error

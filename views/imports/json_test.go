@@ -52,6 +52,7 @@ const (
 
 func TestOrdersInJSON(t *testing.T) {
 	const two, paid = "2 orders, ordered 3100 EUR", "1 orders, ordered 3100 EUR, captured 3100 EUR"
+	const logged = "1 orders, ordered 3150 EUR, captured 3150 EUR"
 	padding := `"note":"` + strings.Repeat("x", 600<<10) + `",`
 	for name, c := range map[string]struct{ text, want string }{
 		"one on each line": {firstOrder + "\n" + secondOrder + "\n", two},
@@ -75,15 +76,21 @@ func TestOrdersInJSON(t *testing.T) {
 			{"id":"q","quantity":1,"price":20.5}]}]`, "1 orders, ordered 3100 EUR"},
 		"equal totals of lines": {`[{"id":1,"date":"2024-03-11","currency":"EUR",
 			"lines":[{"sku":"p","total":15.5},{"sku":"q","total":15.5}]}]`, "1 orders, ordered 3100 EUR"},
-		"a broken line":  {`{"order_id":"A-0",` + "\n" + firstOrder + "\n" + secondOrder, two + "; invalid JSON in line 2"},
-		"cut off":        {bothOrders[:len(bothOrders)-9], "the file is cut off"},
-		"no records":     {"[]", "the file has no records"},
-		"Shopify":        {`{"orders":[` + shopifyOrder + "]}", paid},
-		"WooCommerce":    {"[" + wooOrder + "]", paid},
-		"Stripe":         {`{"object":"list","data":[` + stripeCharge + "]}", paid + ", refunded 500 EUR"},
-		"like Shopify":   {strings.ReplaceAll(bothOrders, `"total"`, `"id":1,"financial_status":"pending","total"`), two},
-		"a log":          {ownLog, "1 orders, ordered 3150 EUR, captured 3150 EUR"},
-		"a doubtful log": {strings.ReplaceAll(ownLog, `"31.50"`, "3150"), "run weir connect --write weir.yaml"},
+		"a broken line":     {`{"order_id":"A-0",` + "\n" + firstOrder + "\n" + secondOrder, two + "; invalid JSON in line 2"},
+		"cut off":           {bothOrders[:len(bothOrders)-9], "the file is cut off"},
+		"no records":        {"[]", "the file has no records"},
+		"Shopify":           {`{"orders":[` + shopifyOrder + "]}", paid},
+		"WooCommerce":       {"[" + wooOrder + "]", paid},
+		"Stripe":            {`{"object":"list","data":[` + stripeCharge + "]}", paid + ", refunded 500 EUR"},
+		"like Shopify":      {strings.ReplaceAll(bothOrders, `"total"`, `"id":1,"financial_status":"pending","total"`), two},
+		"a log":             {ownLog, logged},
+		"a doubtful log":    {strings.ReplaceAll(ownLog, `"31.50"`, "3150"), "answer with --money"},
+		"a log inside data": {strings.NewReplacer(`"order_no"`, `"data":{"order_no"`, "}", "}}").Replace(ownLog), logged},
+		"a log with lines": {strings.ReplaceAll(ownLog, `"total":"31.50"`,
+			`"items":[{"sku":"p","qty":2,"price":10.5},{"sku":"q","qty":1,"price":10.5}]`), logged},
+		"a log like weir's own": {strings.Repeat(`{"id":"a","type":"order.paid","order_id":"A-1","time":"2024-03-11T10:01:00Z"}
+`, 3) + `{"id":"b","type":"order.created","order_id":"A-1","time":"2024-03-11T10:00:00Z","total":31.5,"currency":"EUR"}`,
+			logged},
 		"events after a bad one": {`{"id":"x"}` + loggedEvents,
 			"1 orders, ordered 500 EUR, captured 500 EUR; missing_field"},
 	} {
@@ -140,5 +147,18 @@ func TestOtherCommandsReadJSONAsATableOnlyIfAMappingNamesIt(t *testing.T) {
 	}
 	if _, shown := eventsOf(t, "orders.json", bothOrders, Answers{}); !strings.Contains(shown, "*.json") {
 		t.Errorf("the written mapping doesn't name the file: %s", shown)
+	}
+}
+
+func TestAStatusThatOnlyPaymentsHaveIsKnown(t *testing.T) {
+	files := slices.Concat(filesOf(t, "orders.csv", "order_id,order_date,total,status\n1,2024-03-11,10.50,confirmed\n"),
+		filesOf(t, "payments.csv", "order_id,payment_id,time,amount,status\n1,p1,2024-03-11,10.50,captured\n"))
+	u, err := Understand(t.Context(), files, Options{Answers: Answers{Currency: "EUR"}, TempDir: t.TempDir()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer u.Close()
+	if len(u.Statuses) != 2 || slices.ContainsFunc(u.Statuses, func(c StatusCount) bool { return !c.IsKnown }) {
+		t.Errorf("got %+v", u.Statuses)
 	}
 }
