@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -187,5 +188,51 @@ func TestConnectShowsTheFiguresOfFilesNamedAfterTheirTopics(t *testing.T) {
 	code, out, errs = inProcess(t, append([]string{"connect", "try", "--config", config}, files...)...)
 	if code != 0 || !strings.Contains(out, "1 order.created, 1 payment.captured, 1 payment.refunded") {
 		t.Errorf("weir connect try: %d: %s%s", code, out, errs)
+	}
+}
+
+func TestConnectAndImportReadFilesAlike(t *testing.T) {
+	order := func(id, status, total string) string {
+		return `{"order_id":"` + id + `","timestamp":"2026-01-31T09:15:02Z","order_status":"` + status +
+			`","cart_value":` + total + `,"currency":"EUR"}` + "\n"
+	}
+	for name, c := range map[string]struct {
+		files map[string]string
+		want  string
+	}{
+		"each order in its latest status": {map[string]string{
+			"orders.jsonl": order("1", "placed", "10.50") + order("2", "delivered", "20.25")}, "orders 2 ordered 30.75 EUR"},
+		"a second file of orders, and one of returns": {map[string]string{
+			"orders-1.jsonl": order("1", "paid", "10.50"), "orders-2.jsonl": order("2", "paid", "20.25"),
+			"returns.jsonl": `{"order_id":"1","timestamp":"2026-02-02T09:00:00Z","amount":0.75,"currency":"EUR"}`},
+			"orders 2 ordered 30.75 EUR captured 30.75 EUR refunded 0.75 EUR"},
+		"a row for each change of status": {map[string]string{"changes.csv": "order_id,updated_at,order_status,total," +
+			"currency\n1,2026-01-31T09:00:00Z,pending,10.50,EUR\n1,2026-01-31T09:05:00Z,paid,10.50,EUR\n"},
+			"orders 1 ordered 10.50 EUR captured 10.50 EUR"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Chdir(t.TempDir())
+			for name, text := range c.files {
+				if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
+					t.Fatal(err)
+				}
+			}
+			// The second import reads the configuration that weir connect has written.
+			dryRun := []string{"import", "--dry-run", "--data", "data"}
+			for _, args := range [][]string{dryRun, {"connect", "--write", "weir.yaml"}, dryRun} {
+				code, out, errs := inProcess(t, slices.Concat(args, sortedNames(c.files))...)
+				if code != 0 || !strings.Contains(strings.Join(strings.Fields(out), " "), c.want) {
+					t.Errorf("%s: %d: %s%s", args[0], code, out, errs)
+				}
+			}
+		})
+	}
+}
+
+func TestConnectAsksWhatAnImportWouldAsk(t *testing.T) {
+	file := writeFile(t, "orders.csv", "Order,Date,Total,Currency\n1,01/02/2026,10.50,EUR\n")
+	code, out, errs := inProcess(t, "connect", file)
+	if code != 0 || !strings.Contains(out, "Check this: Is the day or the month first in 01/02/2026") {
+		t.Errorf("%d: %s%s", code, out, errs)
 	}
 }
