@@ -178,7 +178,17 @@ type inferredFormat struct{ *event.Parser }
 func (p inferredFormat) Fields() []string { return p.Paths() }
 
 func (p inferredFormat) Events(record jsonfile.Record) iter.Seq2[*event.Event, error] {
-	return func(yield func(*event.Event, error) bool) { parseEach(p.Parser, [][]byte{record.Data}, yield) }
+	return func(yield func(*event.Event, error) bool) {
+		parts := [][]byte{record.Data}
+		if !p.IsWhole() { // such as a database row, which has an event for each of its steps
+			var err error
+			if parts, err = p.Parts(nil, record.Data, event.Origin{}); err != nil {
+				yield(nil, err)
+				return
+			}
+		}
+		parseEach(p.Parser, parts, yield)
+	}
 }
 
 // sureName is the confidence that an inferred field needs. Below it, weir connect shows a question mark.
@@ -194,13 +204,14 @@ func inferFormat(samples [][]byte, name string, a *Answers) (Parser, []string) {
 	m, doubts := shape.Mapping, slices.Concat(shape.Assumed, shape.Questions)
 	m.TimeZone = cmp.Or(a.TimeZone, m.TimeZone)
 	doubts = slices.DeleteFunc(doubts, func(assumed string) bool {
-		return a.Currency != "" && strings.HasSuffix(assumed, "(--currency)") ||
+		return strings.HasPrefix(assumed, "deleted rows are ignored") || strings.HasPrefix(assumed, "events derived from") ||
+			a.Currency != "" && strings.HasSuffix(assumed, "(--currency)") ||
 			a.TimeZone != "" && strings.HasSuffix(assumed, "(time_zone)")
 	})
 	if len(shape.Unknown) > 0 {
 		doubts = append(doubts, fmt.Sprintf("the type %.60q is unknown", shape.Unknown[0]))
 	}
-	var sources []string
+	sources := slices.Clone(shape.Assumed)
 	for _, match := range shape.Matches {
 		if sources = append(sources, match.Field+" is "+match.Source); match.Sure < sureName &&
 			slices.Contains([]string{"type", "time", "order_id", "total", "amount", "currency"}, match.Field) {
@@ -209,9 +220,6 @@ func inferFormat(samples [][]byte, name string, a *Answers) (Parser, []string) {
 	}
 	delete(m.Types, "*") // a type that the samples lack is refused, not ignored
 	parser, err := event.Compile(m)
-	if err == nil && !parser.IsWhole() {
-		err = errors.New("a record has several events")
-	}
 	if err != nil {
 		doubts = append(doubts, err.Error())
 	}

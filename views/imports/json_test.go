@@ -53,6 +53,8 @@ const (
 func TestOrdersInJSON(t *testing.T) {
 	const two, paid = "2 orders, ordered 3100 EUR", "1 orders, ordered 3100 EUR, captured 3100 EUR"
 	const logged = "1 orders, ordered 3150 EUR, captured 3150 EUR"
+	likeOwn := strings.Repeat(`{"id":"a","type":"order.paid","order_id":"A-1","time":"2024-03-11T10:01:00Z"}`+"\n", 3) +
+		`{"id":"b","type":"order.created","order_id":"A-1","time":"2024-03-11T10:00:00Z","total":31.5,"currency":"EUR"}`
 	padding := `"note":"` + strings.Repeat("x", 600<<10) + `",`
 	for name, c := range map[string]struct{ text, want string }{
 		"one on each line": {firstOrder + "\n" + secondOrder + "\n", two},
@@ -76,21 +78,21 @@ func TestOrdersInJSON(t *testing.T) {
 			{"id":"q","quantity":1,"price":20.5}]}]`, "1 orders, ordered 3100 EUR"},
 		"equal totals of lines": {`[{"id":1,"date":"2024-03-11","currency":"EUR",
 			"lines":[{"sku":"p","total":15.5},{"sku":"q","total":15.5}]}]`, "1 orders, ordered 3100 EUR"},
-		"a broken line":     {`{"order_id":"A-0",` + "\n" + firstOrder + "\n" + secondOrder, two + "; invalid JSON in line 2"},
-		"cut off":           {bothOrders[:len(bothOrders)-9], "the file is cut off"},
-		"no records":        {"[]", "the file has no records"},
-		"Shopify":           {`{"orders":[` + shopifyOrder + "]}", paid},
-		"WooCommerce":       {"[" + wooOrder + "]", paid},
-		"Stripe":            {`{"object":"list","data":[` + stripeCharge + "]}", paid + ", refunded 500 EUR"},
-		"like Shopify":      {strings.ReplaceAll(bothOrders, `"total"`, `"id":1,"financial_status":"pending","total"`), two},
-		"a log":             {ownLog, logged},
-		"a doubtful log":    {strings.ReplaceAll(ownLog, `"31.50"`, "3150"), "answer with --money"},
-		"a log inside data": {strings.NewReplacer(`"order_no"`, `"data":{"order_no"`, "}", "}}").Replace(ownLog), logged},
+		"a broken line":  {`{"order_id":"A-0",` + "\n" + firstOrder + "\n" + secondOrder, two + "; invalid JSON in line 2"},
+		"cut off":        {bothOrders[:len(bothOrders)-9], "the file is cut off"},
+		"no records":     {"[]", "the file has no records"},
+		"Shopify":        {`{"orders":[` + shopifyOrder + "]}", paid},
+		"WooCommerce":    {"[" + wooOrder + "]", paid},
+		"Stripe":         {`{"object":"list","data":[` + stripeCharge + "]}", paid + ", refunded 500 EUR"},
+		"like Shopify":   {strings.ReplaceAll(bothOrders, `"total"`, `"id":1,"financial_status":"pending","total"`), two},
+		"a log":          {ownLog, logged},
+		"a doubtful log": {strings.ReplaceAll(ownLog, `"31.50"`, "3150"), "answer with --money"},
+		"inside data":    {strings.NewReplacer(`"order_no"`, `"data":{"order_no"`, "}", "}}").Replace(ownLog), logged},
 		"a log with lines": {strings.ReplaceAll(ownLog, `"total":"31.50"`,
 			`"items":[{"sku":"p","qty":2,"price":10.5},{"sku":"q","qty":1,"price":10.5}]`), logged},
-		"a log like weir's own": {strings.Repeat(`{"id":"a","type":"order.paid","order_id":"A-1","time":"2024-03-11T10:01:00Z"}
-`, 3) + `{"id":"b","type":"order.created","order_id":"A-1","time":"2024-03-11T10:00:00Z","total":31.5,"currency":"EUR"}`,
-			logged},
+		"like weir's": {likeOwn, logged},
+		"Debezium": {`{"before":null,"after":{"id":5,"total":"31.00","currency":"EUR","created_at":"2024-03-11T10:00:00Z"},
+			"op":"c","ts_ms":1710151200000,"source":{"connector":"postgresql"}}`, "1 orders, ordered 3100 EUR"},
 		"events after a bad one": {`{"id":"x"}` + loggedEvents,
 			"1 orders, ordered 500 EUR, captured 500 EUR; missing_field"},
 	} {

@@ -22,8 +22,9 @@ var (
 	severalAmounts = remark{outcome: Doubted,
 		text: "records of one order pay or refund different amounts, which are added up",
 		fix:  "If an amount is the sum so far, keep only the last of these records."}
-	afterCancellation = remark{outcome: Doubted, text: "the order goes on after its cancellation, and counts as cancelled",
-		fix: "If the order was restored, remove the record that cancels it."}
+	afterCancellation = remark{outcome: Doubted,
+		text: "the order goes on after its cancellation, and counts as cancelled",
+		fix:  "If the order was restored, remove the record that cancels it."}
 )
 
 // IsLog reports whether the mapping reads the records of a log of orders.
@@ -118,8 +119,9 @@ func (l *orderLog) describing() (heads []*row) {
 		})
 		at := 0
 		for i, record := range valued {
-			if record[0].steps&changing != 0 || record[0].steps&placing != 0 && valued[at][0].steps&(placing|changing) == 0 ||
-				!l.namesPlacing() && record[0].steps&^(dispatched|delivered|paid) == 0 && record[0].has("total") {
+			steps := record[0].steps
+			if steps&changing != 0 || steps&placing != 0 && valued[at][0].steps&(placing|changing) == 0 ||
+				!l.namesPlacing() && steps&^(dispatched|delivered|paid) == 0 {
 				at = i
 			}
 		}
