@@ -175,8 +175,8 @@ func (l *jsonList) lines() (array string) {
 // plainAmounts are the names that mean an order's total if the order has lines, folded.
 var plainAmounts = vocabulary.Words("plain amounts")
 
-// recordID names the column that joins the rows of a record without an id. It has the record's key, or else its hash.
-const recordID = "(record)"
+// RecordID names the column that joins the rows of a record without an id. It has the record's key, or else its hash.
+const RecordID = "(record)"
 
 func (l *jsonList) table() *Table {
 	lines, wrapper := l.lines(), l.wrapper()
@@ -202,7 +202,7 @@ func (l *jsonList) table() *Table {
 	}
 	switch {
 	case len(ids) == 0 && (l.isKeyed || lines != ""):
-		positions[jsonColumn{}], t.Header, t.titles = len(t.Header), append(t.Header, recordID), append(t.titles, "order")
+		positions[jsonColumn{}], t.Header, t.titles = len(t.Header), append(t.Header, RecordID), append(t.titles, "order")
 	case len(ids) == 1 && lines != "": // whatever has lines is an order
 		t.titles[slices.Index(t.titles, ids[0])] = "order"
 	}
@@ -238,7 +238,7 @@ func lineTitle(path string) string {
 	return "item " + path
 }
 
-// rows reads the file again. The zero column stands for recordID.
+// rows reads the file again. The zero column stands for RecordID.
 func (l *jsonList) rows(ctx context.Context, positions map[jsonColumn]int, lines string) iter.Seq2[Row, error] {
 	into := func(cells []string, array string) func(path, text string) {
 		return func(path, text string) {

@@ -344,5 +344,6 @@ func (c *column) hasCurrencies() bool {
 	isCode := func(label string) bool { return len(label) == 3 && sheet.Currencies(label) != nil }
 	n := count(c.commonLabels(), isCode)
 	return c.says("currency curr ccy") && c.currencies() != nil ||
-		n > 0 && n == len(c.labels) && !hasOnly(vocabulary.Translate(strings.Join(c.commonLabels(), " ")), "all top cup pen gel")
+		n > 0 && n == len(c.labels) &&
+			!hasOnly(vocabulary.Translate(strings.Join(c.commonLabels(), " ")), "all top cup pen gel")
 }

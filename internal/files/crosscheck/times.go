@@ -224,7 +224,8 @@ func (t *table) checkDispatch() (string, []Option) {
 		waits := map[string]bool{}
 		for label := range status.labels {
 			words := vocabulary.Translate(label)
-			waits[label] = vocabulary.HasAny(words, unshipped) && !vocabulary.HasAny(words, "delivery pickup return refund") ||
+			waits[label] = vocabulary.HasAny(words, unshipped) &&
+				!vocabulary.HasAny(words, "delivery pickup return refund") ||
 				vocabulary.HasAny(words, "not to") && vocabulary.HasAny(words, "ship shipped")
 		}
 		waiting, dated, example := 0, 0, ""

@@ -71,7 +71,8 @@ func TimeField(words []string) string {
 
 // isLaterTime reports whether the column's name rules it out as the time of an order. A payment's time is close enough.
 func (c *column) isLaterTime() bool {
-	return !slices.Contains([]string{AnyTime, "created_at", "paid_at", "updated_at"}, TimeField(vocabulary.Translate(c.last)))
+	field := TimeField(vocabulary.Translate(c.last))
+	return !slices.Contains([]string{AnyTime, "created_at", "paid_at", "updated_at"}, field)
 }
 
 // Words in a status that say that nothing has happened yet, and that it is over.

@@ -292,7 +292,7 @@ func TestStatus(t *testing.T) {
 		"Storniert": "order.cancelled", "PAID": "payment.captured", "Partially refunded": "unknown", "D": "unknown",
 		"7": "unknown",
 	} {
-		meant, known := Status(Words(text), "order")
+		meant, known := Status(wordsOf(text), "order")
 		if got := map[bool]string{true: meant.String(), false: "unknown"}[known]; got != want {
 			t.Errorf("%s: got %q, want %q", text, got, want)
 		}

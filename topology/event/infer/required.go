@@ -51,7 +51,8 @@ func (g *guess) orderID() (*column, float64) {
 	c, sure := g.find("order_id", "")
 	isOfOrder := func(name string) bool {
 		name = inEnglish(name)
-		return vocabulary.IsIDOf("order_id", name) && (strings.HasPrefix(name, "order") || strings.HasPrefix(name, "purchase"))
+		return vocabulary.IsIDOf("order_id", name) &&
+			(strings.HasPrefix(name, "order") || strings.HasPrefix(name, "purchase"))
 	}
 	if c != nil && g.chosen["type"] != nil && slices.ContainsFunc(c.names, isOfOrder) {
 		return c, sure // a plain id column would be the event id

@@ -59,7 +59,8 @@ func (g *guess) byName(field, list string) (*column, float64) {
 		return common, sure
 	}
 	translated, score := g.bestBy((*column).translatedScore, field, list)
-	if common == nil || score > sure && (score >= clearName || hasAny(vocabulary.Translate(common.last), "tax discount shipping")) {
+	if common == nil || score > sure &&
+		(score >= clearName || hasAny(vocabulary.Translate(common.last), "tax discount shipping")) {
 		return translated, score
 	}
 	return common, sure

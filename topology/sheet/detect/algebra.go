@@ -152,7 +152,10 @@ func (t *table) questionMoney(m join.Mapping) {
 		!amount.words.has("total subtotal") {
 		t.questionQuantity(amount)
 	}
-	if m.Columns["total"] == "" && m.Columns["items.total"] != "" && len(t.money.prices) == 0 &&
+	count := t.fields["items.quantity"] // of different items, if the row names no product
+	isBasket := count != nil && count.words.has("item items") && !count.words.has("quantity") &&
+		t.fields["items.product_id"] == nil
+	if m.Columns["total"] == "" && m.Columns["items.total"] != "" && len(t.money.prices) == 0 && !isBasket &&
 		!amount.words.has("total subtotal line sales revenue") && t.ignoresQuantity(amount) {
 		t.askColumn(fmt.Sprintf("%s in %s doesn't grow with the quantity. Is it a line's amount, or the price of one unit?",
 			amount.name, t.Table.Name), "items.total="+amount.name, "items.price="+amount.name)

@@ -8,6 +8,7 @@ import (
 
 	"weir/topology/event"
 	"weir/topology/event/infer"
+	"weir/topology/sheet"
 	"weir/topology/sheet/join"
 	"weir/topology/vocabulary"
 )
@@ -39,7 +40,8 @@ func (t *table) findLog() {
 		return
 	}
 	id := t.fields["order_id"]
-	if l.at = t.recordTime(); l.at == nil || id == nil || !t.isGiven("order_id") && id.idScore() < 0.6 && t.orders == nil {
+	hasID := id != nil && id.name != sheet.RecordID && (t.isGiven("order_id") || id.idScore() >= 0.6 || len(t.orders) > 0)
+	if l.at = t.recordTime(); l.at == nil || !hasID || t.isOfParcels(l.types) {
 		t.IsEvents = true
 		return
 	}
@@ -47,8 +49,8 @@ func (t *table) findLog() {
 	for _, row := range t.sample {
 		l.rows[l.types.of(row)] = append(l.rows[l.types.of(row)], row)
 	}
-	isOfPayments := !l.isNamed && t.ownKind() == join.Payments &&
-		!l.types.says("placed shipped dispatched delivered packed")
+	isOfPayments := !l.isNamed && !l.types.says("placed shipped dispatched delivered packed") &&
+		(t.ownKind() == join.Payments || t.fields["decline_code"] != nil && !t.words.has(orderTables))
 	for value := range l.types.values {
 		l.kinds[value] = t.kindOfRecord(l, value, isOfPayments)
 	}
@@ -67,6 +69,14 @@ func (t *table) findLog() {
 		t.log, t.IsEvents = nil, true
 	}
 	t.IsLog = t.log != nil
+}
+
+// isOfParcels reports whether a log only follows parcels, so that none of its records makes an order.
+func (t *table) isOfParcels(types *column) bool {
+	return !t.hasAmounts() && t.fields["shipment_id"] != nil && types.count(func(value string) bool {
+		meant, _ := infer.Status(statusOf(value), "shipment")
+		return meant.IsShipment()
+	}) == types.filled
 }
 
 // eventNames returns the column that has names such as order_placed, or nil.
@@ -134,7 +144,7 @@ func (t *table) kindOfRecord(l *log, value string, isOfPayments bool) string {
 	meant, stream := infer.EventType(value)
 	w, rows := wordsOf(value), l.rows[value]
 	hasOrder := func(row []string) bool { return t.fields["order_id"].of(row) != "" }
-	switch isMoney := isOfPayments || l.isNamed && stream == "payment"; {
+	switch isMoney := isOfPayments || l.isNamed && stream == "payment" && (t.hasAmounts() || t.money.refunded != nil); {
 	case isMoney && (meant == event.PaymentRefunded || w.has("refund refunds refunded")):
 		return join.Refunds
 	case isMoney && !w.has("dispute disputed chargeback"):
@@ -254,7 +264,8 @@ func (t *table) recordsOfOrders(m join.Mapping, hasPayments bool) join.Mapping {
 		delete(m.Columns, "created_at")
 	}
 	delete(m.Columns, "updated_at")
-	if others := slices.Concat(l.typesOf(join.Payments), l.typesOf(join.Refunds), l.typesOf(join.Ignored)); others != nil {
+	others := slices.Concat(l.typesOf(join.Payments), l.typesOf(join.Refunds), l.typesOf(join.Ignored))
+	if others != nil {
 		m.Except = map[string][]string{l.types.name: others}
 	}
 	if amount := t.amountIn(l.rowsOf(own), join.Orders); amount != "" && amount != m.Columns["total"] && l.isNamed {
@@ -275,12 +286,33 @@ func (t *table) recordsOfOrders(m join.Mapping, hasPayments bool) join.Mapping {
 	return m
 }
 
+// readVersionsOfLines reads the table as a log if a line comes again with each change, so that it counts only once.
+func (t *table) readVersionsOfLines(m *join.Mapping) {
+	id, changed := t.fields["order_id"], t.fields["updated_at"]
+	if t.log != nil || id == nil || changed == nil || !t.hasLines() || m.Columns["updated_at"] == "" ||
+		share(groups(t.sample, id, t.fields["items.product_id"], t.fields["items.id"]), changed.varies) <= 0.5 {
+		return
+	}
+	m.Columns["time"] = m.Columns["updated_at"]
+	delete(m.Columns, "updated_at")
+	t.assume("a line comes again with each change of " + changed.name + ", and its last version counts")
+}
+
 // stepsOfName returns the steps of an event's name where they differ from those of an order's status.
 func stepsOfName(name string) (_ []string, ok bool) {
 	meant, stream := infer.EventType(name)
 	w := statusOf(name)
 	status, isKnown := infer.Status(w, cmp.Or(stream, "order"))
 	switch {
+	case stream == "payment" && w.has("refund refunds refunded"): // these are only here if they have no amounts
+		found := stepsOfMoney(name, join.Refunds, true)
+		if slices.Contains(found, join.Refunded) {
+			return slices.Clone(steps[event.PaymentRefunded]), true
+		}
+		return []string{}, found != nil
+	case stream == "payment":
+		found := stepsOfMoney(name, join.Payments, true)
+		return found, found != nil
 	case meant == event.OrderUpdated && isKnown && status == 0:
 		return []string{join.Changed}, true
 	case stream == "shipment" && (status == event.OrderCancelled || meant == event.ShipmentFailed):

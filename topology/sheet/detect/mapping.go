@@ -83,6 +83,9 @@ func (t *table) build(tables []*table) {
 	if t.LeftOut != "" {
 		return
 	}
+	if t.kind == join.Orders && types == nil {
+		t.readVersionsOfLines(&m)
+	}
 	t.Mappings = []join.Mapping{m}
 	if types != nil {
 		t.Mappings = t.splitByType(m, types)
