@@ -1,9 +1,12 @@
 package figures
 
 import (
+	"context"
+	"errors"
 	"slices"
 
 	"weir/internal/app/core"
+	"weir/internal/figures/facts"
 	"weir/topology/rulebook"
 	"weir/views/incidents"
 	"weir/views/monitors"
@@ -21,7 +24,7 @@ func NewIncidents(c *core.Server, problems func() ([]incidents.Problem, bool), i
 	settings := normal.Settings{FalseAlarms: cfg.Monitors.FalseAlarms, Least: float64(cfg.Monitors.Least)}
 	checks := incidents.Config{Kafka: cfg.Kafka, Topic: cfg.IncidentsTopic(), Events: cfg.IncidentEventsTopic(),
 		Catalogue: c.Catalogue, Metrics: c.Tables.Metrics, Logger: c.Logger, Every: cfg.Monitors.Interval,
-		Session: cfg.SessionTimeout, Ranges: ranges, Problems: problems,
+		Session: cfg.SessionTimeout, Ranges: ranges, Problems: problems, Facts: completeFacts(c),
 		Monitors:    func() []incidents.Monitor { return nil },
 		NewDetector: func() incidents.Detector { return normal.NewDetector(c.Catalogue, settings) }}
 	if c.Demo {
@@ -53,4 +56,20 @@ func NewIncidents(c *core.Server, problems func() ([]incidents.Problem, bool), i
 	watched.Incidents, watched.Problems = service, service.MonitorProblems
 	watched.Waiting = service.MonitorWaiting
 	return core.Join("incidents", []route.Feature{routes.Feature(), watched.Feature()}, tasks...), service
+}
+
+// completeFacts returns a function that queries the stored orders, unless some of them are still missing.
+func completeFacts(c *core.Server) func(context.Context, facts.Query) (facts.Result, error) {
+	return func(ctx context.Context, q facts.Query) (facts.Result, error) {
+		reader, release, err := c.Questions.OpenReader(ctx)
+		if err != nil {
+			return facts.Result{}, err
+		}
+		defer release()
+
+		if extent := reader.Source.Extent(); extent.Partial || extent.Behind {
+			return facts.Result{}, errors.New("the stored orders are incomplete")
+		}
+		return reader.Scan(ctx, q)
+	}
 }

@@ -125,7 +125,11 @@ func (k *checker) describe(d *normal.Incident, src query.Metrics, at, now time.T
 // loss adds up an incident's loss in the base currency. A loss in a single currency without a rate stays in that
 // currency.
 func (k *checker) loss(d *normal.Incident, src query.Metrics, until, now time.Time) (*IncidentLoss, error) {
-	if len(d.Lost) == 0 {
+	lost := d.Lost
+	if worth, isKnown := k.failedWorth(d, until); isKnown {
+		lost = worth
+	}
+	if len(lost) == 0 {
 		return nil, nil
 	}
 	x, err := k.Catalogue.Exchange(src, now)
@@ -134,16 +138,16 @@ func (k *checker) loss(d *normal.Incident, src query.Metrics, until, now time.Ti
 	}
 	var sum int64
 	var missing []string
-	for _, code := range slices.Sorted(maps.Keys(d.Lost)) {
-		if minor, ok := x.Convert(d.Lost[code], code, event.UnixMilli(d.Since.UnixMilli())); ok {
+	for _, code := range slices.Sorted(maps.Keys(lost)) {
+		if minor, ok := x.Convert(lost[code], code, event.UnixMilli(d.Since.UnixMilli())); ok {
 			sum += minor
-		} else if d.Lost[code] != 0 {
+		} else if lost[code] != 0 {
 			missing = append(missing, code)
 		}
 	}
 	currency := x.Base
 	if sum == 0 && len(missing) == 1 {
-		currency, sum, missing = missing[0], d.Lost[missing[0]], nil
+		currency, sum, missing = missing[0], lost[missing[0]], nil
 	}
 	if sum <= 0 {
 		return nil, nil

@@ -14,6 +14,7 @@
 //	imports.go    incidents that imported history explains; pure
 //	check.go      one check, and the records that it changes
 //	detected.go   incidents that the detector finds
+//	failed.go     what the orders whose payments failed are worth
 //	monitored.go  incidents that monitors open (monitored_payments.go: their failed payments)
 //	waiting.go    why a monitor is waiting
 //	problems.go   incidents of weir's own connections; pure

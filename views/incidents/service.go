@@ -10,9 +10,11 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"sync"
 	"sync/atomic"
 	"time"
 
+	"weir/internal/figures/facts"
 	"weir/internal/support/tasks"
 	"weir/topology/client"
 	"weir/topology/compacted"
@@ -29,6 +31,8 @@ type Config struct {
 	Metrics       query.Metrics
 	Ranges        *normal.Ranges
 	Monitors      func() []Monitor // returns the current monitors; nil if there are none
+	// Facts queries the stored orders, and fails while they are incomplete. Without it, losses go by usual values.
+	Facts func(context.Context, facts.Query) (facts.Result, error)
 	// OwnMonitors returns the monitors on weir itself. They get the wall clock and no metrics. It may be nil.
 	OwnMonitors func() []Monitor
 	// Problems returns the current problems of connections, or false if they aren't known yet. It may be nil.
@@ -56,6 +60,8 @@ type Service struct {
 	book       atomic.Pointer[book]  // nil until the topic has been read
 	unshared   atomic.Pointer[error] // why the topics can't be used, if they can't
 	publishing atomic.Bool
+
+	acknowledging sync.Mutex // held from the check of an acknowledgement's version until it is written
 }
 
 // New returns a Service. It doesn't connect to Kafka until Run is called.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"math"
 	"slices"
+	"sort"
 )
 
 const maxWorks = 4
@@ -17,7 +18,7 @@ func (c *check) describe(in *tracked) {
 	if s.family.money != nil {
 		worth = s.family.money.average(s.place)
 	}
-	in.Currency, in.Failed, in.Of, in.Tested = "", 0, 0, nil
+	in.Currency, in.Failed, in.Of, in.Unusual, in.Tested = "", 0, 0, 0, nil
 	lost := s.gap(w)
 	switch s.family.kind {
 	case Failing:
@@ -58,10 +59,13 @@ func (in *tracked) describeFailures(w span) float64 {
 		in.Tested[a.place[declineCode]] += int64(a.count)
 		cards += a.count
 	}
-	failed, n, excess := s.amounts.in(w), s.events.in(w), s.gap(w)
+	failed, n := s.amounts.in(w), s.events.in(w)
 	in.Failed, in.Of = int64(failed), int64(n)
 	in.Actual, in.Expected = divide(n-failed, n), 1-s.mean
 
+	w = s.untilLastFailure(w) // a quiet minute after it is no loss, and a busy one makes up for none
+	excess := s.gap(w)
+	in.Unusual = max(0, divide(excess, failed))
 	lost := s.missingCaptures(w)
 	if !s.isOutage(w) { // some customers try again and pay
 		lost = min(excess, max(excess/2, lost))
@@ -76,6 +80,16 @@ func (in *tracked) describeFailures(w span) float64 {
 		orders -= cards
 	}
 	return min(max(lost, min(excess, m.unpaid(orders, w))), max(value, s.usual(w)))
+}
+
+// untilLastFailure returns w without the minutes at its end in which no payment failed.
+func (s *slice) untilLastFailure(w span) span {
+	last := func(minutes int) span { return s.window(w.to, minute(minutes)) }
+	calm := sort.Search(int(w.length()), func(i int) bool { return s.amounts.in(last(1+i)) > 0 })
+	if calm > 0 {
+		w.to = max(w.from, last(calm).from)
+	}
+	return w
 }
 
 // mainPrice returns the currency of most of the slice's order lines, and their usual value in it.

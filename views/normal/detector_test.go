@@ -111,6 +111,21 @@ func TestIncidentSaysWhatWorksAndWhatItCosts(t *testing.T) {
 	}
 }
 
+func TestALossStopsGrowingWithTheFailures(t *testing.T) {
+	s := newEstablishedShop(t, 2)
+	s.plant(paymentsFail, 10*time.Minute)
+	s.watch(10*time.Minute, time.Minute)
+
+	s.plant(paymentsStop, time.Hour) // so nothing shows that the incident is over
+	s.watch(2*time.Minute, time.Minute)
+	before := s.report.Incidents[0]
+	s.watch(5*time.Minute, time.Minute)
+	if in := s.report.Incidents[0]; in.Key != before.Key || in.Failed != before.Failed || in.Lost["EUR"] == 0 ||
+		!maps.Equal(in.Lost, before.Lost) {
+		t.Errorf("lost %v with %d failures, and then %v with %d", before.Lost, before.Failed, in.Lost, in.Failed)
+	}
+}
+
 func TestTwoFaultsAreTwoIncidents(t *testing.T) {
 	s := newEstablishedShop(t, 3)
 	s.plant(carrierStops, day, "carrier", "dhl")

@@ -80,6 +80,8 @@ type Incident struct {
 	Currency string  `json:"currency,omitempty"`
 	Failed   int64   `json:"failed,omitempty"` // for Failing: failed payments
 	Of       int64   `json:"of,omitempty"`     // for Failing: all payments
+	// Unusual is the share of Failed, from 0 to 1, that wouldn't have failed on an ordinary day.
+	Unusual float64 `json:"unusual,omitempty"`
 	// Tested counts the failed payments that look like card testing, by decline code. No other figure includes them.
 	Tested map[string]int64 `json:"tested,omitempty"`
 

@@ -1,0 +1,144 @@
+package incidents
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"math"
+	"slices"
+	"time"
+
+	"weir/internal/figures/facts"
+	"weir/views/normal"
+)
+
+// factsTimeout limits the wait for the stored orders, because a check must not be late for the sake of a loss.
+const factsTimeout = 2 * time.Second
+
+// failure is the failed payments of an unpaid order that have one decline code.
+type failure struct {
+	order, code string
+	count       int64
+	worth
+}
+
+// worth is an amount in minor units. It is NaN if unknown.
+type worth struct {
+	currency string
+	amount   float64
+}
+
+// failedWorth returns, by currency, what failing payments have cost: the amounts of the orders that had one and are
+// still unpaid, without card testers' and without the share that fails anyway. It reports false if the stored orders
+// can't tell, and for other kinds of incidents.
+func (k *checker) failedWorth(d *normal.Incident, until time.Time) (lost map[string]int64, isKnown bool) {
+	if k.Facts == nil || d.Kind != normal.Failing {
+		return nil, false
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), factsTimeout)
+	defer cancel()
+
+	failures, err := k.readFailures(ctx, d, until)
+	if err == nil {
+		err = k.addOrderTotals(ctx, failures)
+	}
+	if err != nil {
+		return nil, false
+	}
+	return addUp(withoutTesters(failures, d.Tested), d.Unusual)
+}
+
+// readFailures returns an incident's failed payments whose orders are still unpaid.
+func (k *checker) readFailures(ctx context.Context, d *normal.Incident, until time.Time) ([]failure, error) {
+	where := []facts.Condition{is("type", "payment.failed"), is("sold", "false")}
+	for _, label := range slices.Sorted(maps.Keys(d.Labels)) {
+		where = append(where, is(label, d.Labels[label]))
+	}
+	until = until.Add(time.Minute - 1).Truncate(time.Minute) // like the detector, include the unfinished minute
+	result, err := k.Facts(ctx, facts.Query{Table: facts.Events, Where: where,
+		Period: facts.Period{From: d.Since.UnixMilli(), To: until.UnixMilli()},
+		By:     []string{facts.OrderID, declineCode, facts.Currency},
+		Values: []facts.Value{{Name: "count", Function: facts.Count},
+			{Name: "largest", Function: facts.Max, Field: "amount"}}})
+
+	var failures []failure
+	for _, g := range result.Groups {
+		failures = append(failures, failure{order: g.Labels[0], code: g.Labels[1], count: int64(g.Values[0]),
+			worth: worth{g.Labels[2], g.Values[1]}})
+	}
+	return failures, err
+}
+
+// addOrderTotals gives the failures that came without an amount the total of their order.
+func (k *checker) addOrderTotals(ctx context.Context, failures []failure) error {
+	var ids []string
+	for _, f := range failures {
+		if math.IsNaN(f.amount) {
+			ids = append(ids, f.order)
+		}
+	}
+	if len(ids) == 0 {
+		return nil
+	}
+
+	result, err := k.Facts(ctx, facts.Query{Table: facts.Orders,
+		Where: []facts.Condition{is(facts.OrderID, ids...)}, By: []string{facts.OrderID, facts.Currency},
+		Values: []facts.Value{{Name: "largest", Function: facts.Max, Field: "total"}}})
+	totals := map[string]worth{}
+	for _, g := range result.Groups {
+		totals[g.Labels[0]] = worth{g.Labels[1], g.Values[0]}
+	}
+
+	for i, f := range failures {
+		if total, ok := totals[f.order]; ok && math.IsNaN(f.amount) {
+			failures[i].worth = total
+		}
+	}
+	return err
+}
+
+func is(field string, values ...string) facts.Condition {
+	return facts.Condition{Field: field, Operator: facts.Is, Values: values}
+}
+
+// withoutTesters leaves out as many failed payments of each decline code as look like card testing. Testers try many
+// cards on few or cheap orders, so theirs are taken to be those with the least money per attempt.
+func withoutTesters(failures []failure, tested map[string]int64) (rest []failure) {
+	perAttempt := func(f failure) float64 { return f.amount / float64(f.count) }
+	slices.SortStableFunc(failures, func(a, b failure) int { return cmp.Compare(perAttempt(a), perAttempt(b)) })
+
+	left := maps.Clone(tested)
+	for _, f := range failures {
+		if left[f.code] > 0 {
+			left[f.code] -= f.count
+		} else {
+			rest = append(rest, f)
+		}
+	}
+	return rest
+}
+
+// addUp returns a share of the orders' worth, by currency. Each order counts once, and one without an amount counts as
+// an average one. It reports false if there are orders, but none has an amount.
+func addUp(failures []failure, share float64) (lost map[string]int64, isKnown bool) {
+	orders := map[string]worth{}
+	for _, f := range failures {
+		if old, ok := orders[f.order]; !ok || cmp.Less(old.amount, f.amount) { // NaN is less than any number
+			orders[f.order] = f.worth
+		}
+	}
+
+	sums, known := map[string]float64{}, 0
+	for _, w := range orders {
+		if !math.IsNaN(w.amount) {
+			sums[w.currency] += w.amount
+			known++
+		}
+	}
+
+	lost = map[string]int64{}
+	for currency, sum := range sums {
+		lost[currency] = int64(math.Round(share * sum * float64(len(orders)) / float64(known)))
+	}
+	return lost, known > 0 || len(orders) == 0
+}
