@@ -59,6 +59,19 @@ export function selfMonitoring(at) {
     await page.setViewportSize({ width: 390, height: 844 })
     await fits(page, 'the Inbox')
 
+    // Somebody else saves a note while this one is being edited.
+    await page.click('button:text-is("Edit note")')
+    const [{ id }] = (await shop.get('/v1/incidents')).incidents
+    await shop.ask(`/v1/incidents/${id}/acknowledgement`, { method: 'PUT',
+      headers: { 'Content-Type': 'application/json' }, body: JSON.stringify({ author: 'bob', note: 'Mine' }) })
+    await shows(home, 'the other note', text('.today-incident .item-acknowledged'), /by bob .*Mine$/)
+    await page.click('dialog button:text-is("Save")')
+    await shows(page, 'the conflict', text('dialog [role=alert]'), /^bob has saved another note meanwhile: “Mine”/i)
+    assert.equal((await shop.get('/v1/incidents/' + id)).acknowledged.note, 'Mine')
+    page.wrong = page.wrong.filter(line => !/\b412\b/.test(line))
+    await page.click('dialog button:text-is("Save")')
+    await shows(home, 'the replaced note', text('.today-incident .item-acknowledged'), SEEN)
+
     await page.click('button:text-is("Edit note")')
     await page.click('button:text-is("Unacknowledge")')
     await shows(home, 'the acknowledgement', text('.item-acknowledged'), undefined)

@@ -3,6 +3,7 @@ package incidents
 import (
 	"context"
 	"encoding/json"
+	"strconv"
 	"strings"
 	"time"
 
@@ -18,6 +19,18 @@ type IncidentAcknowledgement struct {
 	Author string    `json:"author"`
 	Time   time.Time `json:"time" doc:"by the clock, not in event time"`
 	Note   string    `json:"note,omitempty" doc:"for colleagues; notifications leave it out"`
+
+	Version string `json:"version,omitempty" doc:"changes with the acknowledgement; for use in If-Match"`
+}
+
+// withVersion returns a copy of an acknowledgement with its version, which isn't stored. It returns nil for nil.
+func (a *IncidentAcknowledgement) withVersion() *IncidentAcknowledgement {
+	if a == nil {
+		return nil
+	}
+	out := *a
+	out.Version = newID("", a.Time.Unix(), strconv.Quote(a.Author), a.Note)
+	return &out
 }
 
 // AcknowledgementOf decodes a record of the topic of incidents as an acknowledgement. The incident's id is empty for
@@ -36,12 +49,12 @@ func AcknowledgementOf(key string, value []byte) (incident string, a *IncidentAc
 func (s *Routes) registerAcknowledgements(r route.Router) {
 	r = r.Needs(s.Service != nil && s.Incidents != nil, "incidents aren't available on this server")
 	route.Add(r, access.Analyst, route.Op{ID: "acknowledge-incident", Path: "PUT /v1/incidents/{id}/acknowledgement",
-		Tag: "incidents", Summary: "Acknowledge an open incident, with a note", Errors: []int{404, 409, 503},
+		Tag: "incidents", Summary: "Acknowledge an open incident, with a note", Errors: []int{404, 409, 412, 503},
 		Description: "The incident stays open, and receivers aren't reminded of it. Every role sees the note. " +
 			"This replaces an earlier acknowledgement."}, s.acknowledge)
 	route.Add(r, access.Analyst, route.Op{ID: "unacknowledge-incident",
 		Path: "DELETE /v1/incidents/{id}/acknowledgement", Tag: "incidents",
-		Summary: "Take back an incident's acknowledgement", Errors: []int{404, 503}}, s.unacknowledge)
+		Summary: "Take back an incident's acknowledgement", Errors: []int{404, 412, 503}}, s.unacknowledge)
 }
 
 type acknowledgementBody struct {
@@ -49,8 +62,14 @@ type acknowledgementBody struct {
 	Author string `json:"author,omitempty" maxLength:"200" doc:"ignored when signed in"`
 }
 
+// AcknowledgementChange names the acknowledgement that a request changes.
+type AcknowledgementChange struct {
+	ID      string `path:"id" maxLength:"64" doc:"the incident's id"`
+	IfMatch string `header:"If-Match" doc:"version of the acknowledgement that the change is based on; 0 for none"`
+}
+
 type acknowledgeInput struct {
-	ID   string `path:"id" maxLength:"64" doc:"the incident's id"`
+	AcknowledgementChange
 	Body acknowledgementBody
 }
 
@@ -68,20 +87,33 @@ func (s *Routes) acknowledge(ctx context.Context, in *acknowledgeInput) (*incide
 	if err != nil {
 		return nil, err
 	}
-	return s.writeAcknowledgement(ctx, in.ID, value)
+	return s.writeAcknowledgement(ctx, &in.AcknowledgementChange, value)
 }
 
-func (s *Routes) unacknowledge(ctx context.Context, in *incidentInput) (*incidentOutput, error) {
-	if _, err := s.getIncident(ctx, in); err != nil {
-		return nil, err
-	}
-	return s.writeAcknowledgement(ctx, in.ID, nil)
+func (s *Routes) unacknowledge(ctx context.Context, in *AcknowledgementChange) (*incidentOutput, error) {
+	return s.writeAcknowledgement(ctx, in, nil)
 }
 
 // writeAcknowledgement stores an acknowledgement, or deletes it if value is nil, and returns its incident.
-func (s *Routes) writeAcknowledgement(ctx context.Context, id string, value []byte) (*incidentOutput, error) {
-	if err := s.Service.write(ctx, acknowledgementKey+id, value); err != nil {
+func (s *Routes) writeAcknowledgement(ctx context.Context, in *AcknowledgementChange, value []byte,
+) (*incidentOutput, error) {
+	s.Service.acknowledging.Lock()
+	defer s.Service.acknowledging.Unlock()
+
+	found, err := s.getIncident(ctx, &incidentInput{in.ID})
+	if err != nil {
+		return nil, err
+	}
+	version := ""
+	if current := found.Body.Acknowledged; current != nil {
+		version = current.Version
+	}
+	if err := route.CheckVersion("acknowledgement", in.IfMatch, version); err != nil {
+		return nil, err
+	}
+
+	if err := s.Service.write(ctx, acknowledgementKey+in.ID, value); err != nil {
 		return nil, route.TryAgain(huma.Error503ServiceUnavailable("couldn't save the change: " + err.Error()))
 	}
-	return s.getIncident(ctx, &incidentInput{id})
+	return s.getIncident(ctx, &incidentInput{in.ID})
 }

@@ -163,7 +163,7 @@ func (c *contents) isOpen(r *record) bool {
 func (c *contents) view(r *record, now time.Time) Incident {
 	in := r.Incident
 	in.Status, in.Decision, in.Silence = StatusOpen, c.decisions[in.ID], c.silenceOf(r, now)
-	in.Acknowledged = c.acknowledgements[in.ID]
+	in.Acknowledged = c.acknowledgements[in.ID].withVersion()
 	if !c.isOpen(r) {
 		in.Status = StatusResolved
 		if in.EndedAt == nil {

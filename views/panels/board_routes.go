@@ -1,7 +1,6 @@
 package panels
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -116,21 +115,12 @@ func (s *Routes) change(ctx context.Context, author string, edit func(*rulebook.
 	return definitions.Problem(s.Logger, err, definitions.Sent{Of: rulebook.Panels}, false)
 }
 
-// checkVersion refuses a change that is based on another version. What doesn't exist has none.
-func checkVersion(what, ifMatch, version string) error {
-	if had := route.RevisionOf(ifMatch); had == "" || had == cmp.Or(version, "0") {
-		return nil
-	}
-	return huma.Error412PreconditionFailed("somebody else has just changed this "+what+"; review it and try again",
-		&huma.ErrorDetail{Message: "doesn't match the current version", Location: "header.If-Match"})
-}
-
 // changeBoard passes the current board to edit. If there is none, it has only its id.
 func (s *Routes) changeBoard(ctx context.Context, in *BoardChange,
 	edit func(*rulebook.Document, board) error) (*boardsOutput, error) {
 	err := s.change(ctx, in.Author, func(d *rulebook.Document) error {
 		was := boardIn(d, in.ID)
-		if err := checkVersion("board", in.IfMatch, was.Version); err != nil {
+		if err := route.CheckVersion("board", in.IfMatch, was.Version); err != nil {
 			return err
 		}
 		return edit(d, was)
@@ -190,7 +180,7 @@ func (s *Routes) changeGoal(ctx context.Context, in *GoalChange,
 				was = g
 			}
 		}
-		if err := checkVersion("goal", in.IfMatch, was.Version); err != nil {
+		if err := route.CheckVersion("goal", in.IfMatch, was.Version); err != nil {
 			return err
 		}
 		return edit(d, was)

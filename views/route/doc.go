@@ -8,7 +8,7 @@
 //	audit.go        records changes, exports and views of personal data
 //	limiter.go      queues each client's queries
 //	memory.go       charges a request's memory to its client
-//	guard.go        refuses an If-Match that the route would ignore
+//	guard.go        refuses an If-Match that is outdated, or that the route would ignore
 //	idempotency.go  repeats a write's response instead of the write
 //	input.go        gives a handler the raw request; page.go has cursors
 //	mask.go         masks personal data in responses; privacy.go reveals the masks in requests

@@ -1,6 +1,7 @@
 package route
 
 import (
+	"cmp"
 	"net/http"
 	"slices"
 	"strings"
@@ -35,4 +36,14 @@ func guardProblem(op *huma.Operation, tag string) string {
 		return "invalid ETag; GET the resource again and use its ETag"
 	}
 	return ""
+}
+
+// CheckVersion refuses a change that is based on another version of what it changes. What doesn't exist has no
+// version, and matches an If-Match of 0.
+func CheckVersion(what, ifMatch, version string) error {
+	if had := RevisionOf(ifMatch); had == "" || had == cmp.Or(version, "0") {
+		return nil
+	}
+	return huma.Error412PreconditionFailed("somebody else has just changed this "+what+"; review it and try again",
+		&huma.ErrorDetail{Message: "doesn't match the current version", Location: "header." + ifMatchHeader})
 }

@@ -11,39 +11,61 @@ import { openIncidents } from './inbox.js'
 
 const MAX_NOTE = 500
 
-/** Stores an acknowledgement, or deletes it if there is none. */
-async function store(id: string, by?: Pick<api.IncidentAcknowledgement, 'author' | 'note'>) {
+type Acknowledgement = api.IncidentAcknowledgement
+
+/** Replaces an acknowledgement, or deletes it, unless somebody else has changed it. Returns the new one. */
+async function store(id: string, old?: Acknowledgement, by?: Pick<Acknowledgement, 'author' | 'note'>) {
   const path = `/v1/incidents/${encodeURIComponent(id)}/acknowledgement`
-  await ask(path, by ? { method: 'PUT', body: { author: by.author, note: by.note } } : { method: 'DELETE' })
-  openIncidents.value.reload()
+  const change = by ? { method: 'PUT', body: { author: by.author, note: by.note } } : { method: 'DELETE' }
+  const headers = { 'If-Match': `"${old?.version ?? 0}"` }
+  const { body } = await ask(path, { ...change, headers }).finally(openIncidents.value.reload)
+  return (body as api.Incident).acknowledged
 }
 
 const failed = (e: Error) => tell(`Couldn’t save the change. ${sentenceOf(e.message)}`, { bad: true })
 
 /** Renders the button that acknowledges an open incident, or changes its acknowledgement. */
-export function Acknowledge({ incident: { id, status, acknowledged: was } }: { incident: api.Incident }) {
+export function Acknowledge({ incident: { id, status, acknowledged } }: { incident: api.Incident }) {
   const [author, setAuthor] = useState('')
   const [note, setNote] = useState('')
+  // What the user has seen, and so may replace.
+  const [was, setWas] = useState<Acknowledgement>()
   if (status !== 'open' || !hasRole('analyst')) return null
 
   async function open() {
-    setNote(was?.note ?? '')
+    setWas(acknowledged)
+    setNote(acknowledged?.note ?? '')
     setAuthor(await who())
   }
-  const done = (text: string) => {
+  const done = (text: string) => (now?: Acknowledgement) => {
     setAuthor('')
-    tell(text, { undo: () => void store(id, was).catch(failed) })
+    tell(text, { undo: () => void store(id, now, was).catch(failed) })
   }
-  const save = () => store(id, { author, note }).then(() => done(was ? 'Note saved' : 'Incident acknowledged'))
+  /** Shows what somebody else has saved meanwhile. The user can then save again, knowingly. */
+  async function showConflict(error: Error & { status?: number }) {
+    if (error.status !== 412) throw error
+    const theirs = ((await ask(`/v1/incidents/${encodeURIComponent(id)}`)).body as api.Incident).acknowledged
+    setWas(theirs)
+    const name = theirs?.author || 'Somebody'
+    throw new Error(
+      !theirs
+        ? 'Somebody has taken the acknowledgement back meanwhile. Choose Acknowledge to save yours.'
+        : theirs.note
+          ? `${name} has saved another note meanwhile: “${theirs.note}”. Save again to replace it.`
+          : `${name} has acknowledged it meanwhile. Save again to take over.`,
+    )
+  }
+  const save = () =>
+    store(id, was, { author, note }).then(done(was ? 'Note saved' : 'Incident acknowledged'), showConflict)
   const takeBack = was && (
-    <button type="button" class="btn" onClick={() => store(id).then(() => done('No longer acknowledged'), failed)}>
+    <button type="button" class="btn" onClick={() => store(id, was).then(done('No longer acknowledged'), failed)}>
       Unacknowledge
     </button>
   )
   return (
     <>
       <button class="btn s" aria-haspopup="dialog" onClick={open}>
-        {was ? 'Edit note' : 'Acknowledge'}
+        {acknowledged ? 'Edit note' : 'Acknowledge'}
       </button>
       {author && (
         <Dialog title="Acknowledge this incident" onClose={() => setAuthor('')}>
