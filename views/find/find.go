@@ -29,9 +29,9 @@ type Source interface {
 	ByEmail(hash string, limit int) (customers, orders []string, err error)
 }
 
-// NumberSource is a Source that also knows the numbers of orders.
+// NumberSource is a Source that also knows the numbers of orders, and the ids of their payments.
 type NumberSource interface {
-	// ByNumber returns the newest orders that have a number, with or without a leading #.
+	// ByNumber returns the newest orders that have a number, with or without a leading #, or a payment's whole id.
 	ByNumber(number string, limit int) (orders []string)
 }
 
@@ -53,7 +53,7 @@ type Group struct {
 // Hit is one result.
 type Hit struct {
 	ID      string
-	Exact   bool // the text is the whole id or order number, or the email address behind it
+	Exact   bool // the text is the whole id, order number or payment id, or the email address behind it
 	ByEmail bool // a customer or order that has the email address
 }
 

@@ -60,7 +60,7 @@ type Finder interface {
 
 // SearchRequest is the body of POST /v1/search.
 type SearchRequest struct {
-	Q     string `json:"q" query:"q" required:"true" maxLength:"1024" doc:"start of an id, or an email address"`
+	Q     string `json:"q" query:"q" required:"true" maxLength:"1024" doc:"start of an id, a payment id or an email"`
 	Kind  string `json:"kind,omitempty" query:"kind" enum:"case,customer,order,card,device,ip,email,address,alert"`
 	Limit int    `json:"limit,omitempty" query:"limit" minimum:"1" maximum:"50" default:"5" doc:"per kind"`
 }
@@ -94,7 +94,7 @@ type SearchGroup struct {
 type SearchResult struct {
 	Kind     string        `json:"kind" enum:"case,customer,order,card,device,ip,email,address,alert"`
 	ID       string        `json:"id"`
-	Exact    bool          `json:"exact" doc:"q is the whole id or order number, or the email address"`
+	Exact    bool          `json:"exact" doc:"q is the whole id, order number or payment id, or the email address"`
 	ByEmail  bool          `json:"by_email,omitempty" doc:"a customer or order that has the email address"`
 	Title    string        `json:"title,omitempty" doc:"of an alert or case"`
 	Status   string        `json:"status,omitempty" doc:"of an order, alert or case"`

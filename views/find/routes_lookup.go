@@ -76,11 +76,13 @@ func (l *lookup) ByNumber(number string, limit int) (orders []string) {
 	if l.links == nil {
 		return nil
 	}
-	uses, _ := l.links.Orders(linkkeys.OfNumber(number), links.Span{}, limit)
-	l.partial = l.partial || l.links.Err() != nil
-	for _, use := range uses {
-		orders = append(orders, use.Order)
+	for _, entity := range []string{linkkeys.OfNumber(number), linkkeys.OfPayment(number)} {
+		uses, _ := l.links.Orders(entity, links.Span{}, limit)
+		for _, use := range uses {
+			orders = append(orders, use.Order)
+		}
 	}
+	l.partial = l.partial || l.links.Err() != nil
 	return orders
 }
 

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"sync"
 
+	"weir/topology/event"
 	"weir/topology/table"
 	"weir/views/links"
 )
@@ -26,7 +27,7 @@ var (
 	unescaper = strings.NewReplacer("\x01\x01", "\x00", "\x01\x02", "\x01")
 )
 
-// Of returns a key for each of an order's entities, and one for its number unless that is its id.
+// Of returns a key for each of an order's entities, and one for its number and each payment's id unless that is its id.
 func Of(id string, row *table.Order) (keys [][]byte) {
 	if row == nil {
 		return nil
@@ -34,6 +35,14 @@ func Of(id string, row *table.Order) (keys [][]byte) {
 	entities, use := links.Keys(row), links.Use{Order: id, AtMs: links.TimeOf(row)}
 	if number := row.GetNumber(); number != "" && number != id {
 		entities = append(entities, OfNumber(number))
+	}
+	for _, e := range row.Entries {
+		if !event.Type(e.Type).IsPayment() || e.Moved || e.Reference == "" || e.Reference == id {
+			continue
+		}
+		if payment := OfPayment(e.Reference); !slices.Contains(entities, payment) {
+			entities = append(entities, payment)
+		}
 	}
 
 	size := 0
@@ -54,6 +63,9 @@ func Of(id string, row *table.Order) (keys [][]byte) {
 func OfNumber(number string) string {
 	return "number:" + strings.ToLower(strings.TrimSpace(strings.TrimPrefix(number, "#")))
 }
+
+// OfPayment returns what stands for an entity in the key of the order that has a payment.
+func OfPayment(id string) string { return "payment:" + id }
 
 // Entity returns the entity in a key.
 func Entity(key []byte) string {

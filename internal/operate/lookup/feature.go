@@ -105,7 +105,7 @@ func lookUp(ctx context.Context, c *core.Server, in *input) (*output, error) {
 			"doesn't run", in.Table)
 	}
 
-	if err := q.answer(tables); err != nil {
+	if err := q.answer(ctx, tables); err != nil {
 		return nil, c.Routes.Problem(err)
 	}
 	for i := range q.out.Rows {

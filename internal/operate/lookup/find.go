@@ -1,6 +1,7 @@
 package lookup
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -8,11 +9,13 @@ import (
 	"time"
 
 	"weir/internal/app/core"
+	"weir/internal/fraud/linkkeys"
 	"weir/topology"
 	"weir/topology/client"
 	"weir/topology/metric"
 	"weir/topology/table"
 	"weir/views"
+	"weir/views/links"
 	"weir/views/personal"
 	"weir/views/query"
 )
@@ -32,13 +35,17 @@ type question struct {
 }
 
 // answer finds the rows that the text names, or else suggests keys.
-func (q *question) answer(tables []views.Table) error {
+func (q *question) answer(ctx context.Context, tables []views.Table) error {
 	if q.text == "" && !q.isOneTable {
 		return nil
 	}
 	var readable []views.Table
 	for _, t := range tables {
-		err := q.find(t)
+		keys := forms[t.Group.Name].candidates(q.text)
+		if t.Group.Name == topology.GroupOrders && q.text != "" {
+			keys = append(keys, q.ordersOfPayment(ctx)...)
+		}
+		err := q.find(t, keys)
 		switch {
 		case err == nil:
 			readable = append(readable, t)
@@ -73,9 +80,23 @@ func (q *question) reveal(text string) string {
 	return q.mask.Reveal(text, new(bool))
 }
 
-// find adds the rows of a table that the text can mean.
-func (q *question) find(t views.Table) error {
-	for _, asked := range forms[t.Group.Name].candidates(q.text) {
+// ordersOfPayment returns the orders that have a payment with the text as its id.
+func (q *question) ordersOfPayment(ctx context.Context) (ids []string) {
+	index, isComplete, err := q.Tables.List.Links(ctx)
+	if err != nil || !isComplete {
+		q.note("Payment ids weren't searched, because weir is still loading the orders.")
+		return nil
+	}
+	uses, _ := index.Orders(linkkeys.OfPayment(q.text), links.Span{}, maxKeysOfAll)
+	for _, use := range uses {
+		ids = append(ids, use.Order)
+	}
+	return ids
+}
+
+// find adds the rows of a table that have one of the keys.
+func (q *question) find(t views.Table, keys []string) error {
+	for _, asked := range keys {
 		key := q.reveal(asked)
 		data, partition, err := q.read(t, key)
 		if err != nil {

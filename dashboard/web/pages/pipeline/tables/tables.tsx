@@ -123,7 +123,10 @@ export function Tables() {
       <div class="events-filters">
         <SearchField
           label="Key"
-          placeholder={tables.current.find(t => t.name === table)?.key ?? 'Order id, customer id, IP address or metric'}
+          placeholder={
+            tables.current.find(t => t.name === table)?.key ??
+            'Id of an order, payment or customer, IP address or metric'
+          }
           maxLength={2048}
           value={typed}
           onSearch={type}
