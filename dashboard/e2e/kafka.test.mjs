@@ -96,7 +96,7 @@ describe('on Kafka', () => {
 
     shop.instances.b.kill('SIGKILL')
     await shows(page, 'the instances', INSTANCES, /^a(\|[p\d–, ]+){4}\nb Lost\|{4}\nc(\|[p\d–, ]+){4}$/)
-    await shows(page, 'the headline', HEADLINE, CALM)
+    await shows(page, 'the headline', HEADLINE, 'The other instances are keeping up without b')
     await until('each order counts once', async () => (await shop.counted()) === before + 60)
 
     shop.spawn(await offeredCommand(page))

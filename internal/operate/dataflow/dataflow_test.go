@@ -132,6 +132,9 @@ func TestTheHoldupIsNamedAndExplained(t *testing.T) {
 		node, summary, why string
 	}{
 		"all is well": {func(*cluster) {}, "", "Everything is keeping up", ""},
+		"an instance is dead": {func(c *cluster) {
+			c.Faults = []status.Fault{{Cause: faults.Dead, Subject: "d", Message: "The instance d has died."}}
+		}, "", "The other instances are keeping up without d", ""},
 		"a hot partition": {func(c *cluster) { c.set(orders, status.PartitionCatchingUp, 3) },
 			"group:orders", "Partition 3 of orders is 1,000 records behind", "partition 3 of the topic payments"},
 		"a slow instance": {func(c *cluster) { c.set(entities, status.PartitionCatchingUp, 4, 5) },
@@ -159,7 +162,7 @@ func TestTheHoldupIsNamedAndExplained(t *testing.T) {
 			c.set(entities, status.PartitionStalled, 0, 1)
 			c.Measured.At, c.Changes = &noon, []status.GroupChange{{At: noon, Group: entities, Left: []string{"d"}}}
 			excuseTakeovers(&c.Status)
-		}, "group:entities", "Partitions of entities are moving between instances", "instance d has left"},
+		}, "group:entities", "Partitions of entities are moving between instances", "d has stopped, or no longer"},
 		"no instance": {func(c *cluster) { c.Groups[0].Members = nil },
 			"group:orders", "No instance runs the group orders", "Start weir process"},
 		"an open transaction": {func(c *cluster) {

@@ -25,6 +25,8 @@ func (s *shape) describe(st *status.Status) Pipeline {
 	if i := culprit(p.Nodes); i >= 0 {
 		p.State = p.Nodes[i].State
 		p.Summary, p.Holdup = s.explain(s.nodes[i], p.State, st)
+	} else if dead := first(st.Faults, faults.IsDeadInstance); dead != nil {
+		p.Summary = "The other instances are keeping up without " + dead.Subject
 	}
 	return p
 }

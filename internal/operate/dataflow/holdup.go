@@ -102,7 +102,7 @@ func whoMoved(st *status.Status, group string) string {
 	case change == nil:
 		return "An instance has joined or left."
 	case len(change.Left) > 0:
-		return "The instance " + change.Left[0] + " has left."
+		return "The instance " + change.Left[0] + " has stopped, or no longer answers Kafka."
 	default:
 		return "The instance " + change.Joined[0] + " has joined."
 	}

@@ -46,9 +46,11 @@ export function Flow() {
 
 function Headline({ pipeline }: { pipeline: api.Pipeline | null }) {
   const holdup = pipeline?.holdup
+  const hasLost = pipeline?.instances.some(instance => instance.state === 'lost')
+  const calm = hasLost ? ['warn', 'Instance lost', 'warn'] : ['good', 'Healthy', 'check']
   return (
     <div class="head flow-head">
-      {pipeline && <Pill of={pipeline.state === 'ok' ? ['good', 'Healthy', 'check'] : STATES[pipeline.state]} />}
+      {pipeline && <Pill of={pipeline.state === 'ok' ? calm : STATES[pipeline.state]} />}
       <h1>{pipeline?.summary ?? 'Pipeline'}</h1>
       {deadLetters.value > 0 && (
         <a class="link sm" href="/pipeline/dead-letters">

@@ -77,7 +77,9 @@ function lastChange([change]: api.GroupChange[]) {
   if (!change) return null
   const at = Date.parse(change.at)
   const said = (names: string[], verb: string) => names.length > 0 && `${names.join(', ')} ${verb}`
-  const what = [said(change.joined, 'joined'), said(change.left, 'left')].filter(Boolean).join(' and ')
+  const what = [said(change.joined, 'joined'), said(change.left, 'stopped or went silent')]
+    .filter(Boolean)
+    .join(' and ')
   return `${what} at ${newDay(at, Date.now())} ${hms(at)}`
 }
 
