@@ -35,7 +35,7 @@ func (r *reading) of(by []string, labels map[string]string) float64 {
 		return math.NaN()
 	}
 	for _, s := range r.Series {
-		if len(s.Points) > 0 && !slices.ContainsFunc(by, func(f string) bool { return s.Labels[f] != labels[f] }) {
+		if len(s.Points) > 0 && hasLabels(by, labels)(s) {
 			return valueOf(s.Points[0])
 		}
 	}
@@ -190,11 +190,36 @@ func (c *composer) row(p boardPanel, labels map[string]string, now, before *read
 	return row
 }
 
+// listed returns the rows that have events. If the reading is compared, a row that only the earlier one has stays,
+// without events.
+func (r *reading) listed(by []string, before *reading) (all []query.Series) {
+	isEmpty := func(s query.Series) bool {
+		return len(s.Points) == 0 || s.Points[0].Count == 0 || s.Labels[by[0]] == metric.Other
+	}
+	all = slices.DeleteFunc(slices.Clone(r.Series), isEmpty)
+	if before == nil || len(r.Series) >= askedRows { // a row may be missing because the list was cut
+		return all
+	}
+
+	for _, s := range before.Series {
+		if !isEmpty(s) && !slices.ContainsFunc(all, hasLabels(by, s.Labels)) {
+			s.Points = []query.Point{{Value: 0}}
+			all = append(all, s)
+		}
+	}
+	return all
+}
+
+// hasLabels returns a function that reports whether a series has the given values in the fields of by.
+func hasLabels(by []string, labels map[string]string) func(query.Series) bool {
+	return func(s query.Series) bool {
+		return !slices.ContainsFunc(by, func(f string) bool { return s.Labels[f] != labels[f] })
+	}
+}
+
 // rows returns the largest rows of a split. The highest averages are those of few events, so those go by their events.
 func (c *composer) rows(p boardPanel, now, before *reading) (rows []mail.Row) {
-	all := slices.DeleteFunc(slices.Clone(now.Series), func(s query.Series) bool {
-		return len(s.Points) == 0 || s.Points[0].Count == 0 || s.Labels[p.By[0]] == metric.Other
-	})
+	all := now.listed(p.By, before)
 	if len(all) == 0 {
 		return []mail.Row{{Name: "None in this period"}}
 	}

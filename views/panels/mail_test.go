@@ -1,8 +1,13 @@
 package panels
 
 import (
+	"slices"
+	"strings"
 	"testing"
 	"time"
+
+	"weir/topology/metric"
+	"weir/views/query"
 )
 
 func TestAPanelsOwnRangeInAMail(t *testing.T) {
@@ -25,5 +30,25 @@ func TestAPanelsOwnRangeInAMail(t *testing.T) {
 		if got := spanOf(period) + " vs " + spanOf(earlier); got != c[2] {
 			t.Errorf("%s on %s: got %q, want %q", c[0], c[1], got, c[2])
 		}
+	}
+}
+
+func TestAMailKeepsARowThatFellToZero(t *testing.T) {
+	sales := func(byCoupon ...string) *reading {
+		r := &reading{query.Answer{Kind: metric.Sum, Unit: "items"}}
+		for pair := range slices.Chunk(byCoupon, 2) {
+			r.Series = append(r.Series, query.Series{Labels: map[string]string{"coupon": pair[0]},
+				Points: []query.Point{{Value: pair[1], Count: 1}}})
+		}
+		return r
+	}
+	var got []string
+	now, before := sales("A", "7"), sales("B", "9", "A", "7")
+	for _, row := range new(composer).rows(boardPanel{By: []string{"coupon"}}, now, before) {
+		_, base, _ := strings.Cut(row.Change, "vs ")
+		got = append(got, row.Name+" "+row.Value+" "+base)
+	}
+	if want := []string{"A 7 7", "B 0 9"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
