@@ -231,7 +231,7 @@ function update(some: Iterable<Route> = routes.values()) {
     const times = states.flatMap(({ data, asOf }) => (data && asOf != null ? asOf : []))
     const empty = states.filter(({ data }) => !data)
     behindSince.value = times.length ? Math.max(...times) : null
-    filling.value = states.some(({ loading, data, asOf }) => loading && (!data || asOf != null))
+    filling.value = states.some(({ loading }) => loading)
     // 503 also means that a feature is switched off. Where a page depends on it, Asked reports the failure.
     const hasFailed = empty.some(({ error }) => isTransient(error) && error.status !== 503)
     missing.value = hasFailed ? 'failed' : empty.some(({ asOf }) => asOf != null) ? 'overdue' : ''

@@ -34,7 +34,7 @@ export const fresh = computed(() => ({ ...connection.value,
   pausedAt: paused.value, asOf: behindSince.value, isOverdue: missing.value === 'overdue',
   isBroken: broken.value > 0 || missing.value === 'failed',
   isLoading: filling.value || connection.value.state === 'recovering' || connection.value.loading != null ||
-    isShopLoading.value && !facts.value?.last_order,
+    isShopLoading.value,
   isEmpty: isEmpty.value, isImported: shop.value.imports_only,
   endedAt: facts.value?.partial ? 0 : lastOrder(connection.value.serverNow) }))
 /** @type {import('@preact/signals').Signal<any>} GET /v1/cases for the open ones, with the first few; null if unknown. */
