@@ -40,6 +40,7 @@ import { setup } from './setup.mjs'
 import { Shop } from './shop.mjs'
 import { smallShop } from './smallshop.mjs'
 import { storybook } from './storybook.mjs'
+import { sums } from './sums.mjs'
 import { today } from './today.mjs'
 import { work } from './work.mjs'
 
@@ -65,7 +66,7 @@ describe('the dashboard', { concurrency: true }, () => {
   })
   // Each of the other tests starts its own weir.
   describe('on new shops', { concurrency: 1 }, () =>
-    void inOrder(setup, connections, reports, figures, home, smallShop, loading, storybook))
+    void inOrder(setup, connections, reports, sums, figures, home, smallShop, loading, storybook))
   describe('on imported and replayed orders', { concurrency: 1 }, () => void inOrder(importing, risk, questions, learn))
   describe('on the demo and a long history', { concurrency: 1 }, () => void inOrder(demo, hour, history, moving))
   describe('as an engineer', { concurrency: 1 }, () =>

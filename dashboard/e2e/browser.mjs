@@ -124,6 +124,16 @@ export async function choose(page, panel, name) {
   await page.getByRole('menuitem', { name, exact: true }).click()
 }
 
+/** Returns the rows of a CSV file, without the notes below them. */
+export const parseCSV = file => file.replace('\ufeff', '').split('\r\n\r\n')[0].trim().split(/\r?\n/)
+  .map(row => [...row.matchAll(/(?:^|,)("(?:[^"]|"")*"|[^,]*)/g)].map(m => m[1].replace(/^"|"$/g, '')))
+
+/** Returns the rows of the CSV file that an action downloads. */
+export async function download(page, action) {
+  const [file] = await Promise.all([page.waitForEvent('download'), action()])
+  return parseCSV(readFileSync(await file.path(), 'utf8'))
+}
+
 /** No part of the page is wider than the window. Wide tables scroll in their panels, but no dialog and no form does. */
 export async function fits(page, what) {
   await page.waitForFunction(() => document.documentElement.scrollWidth <= innerWidth, null).catch(() => {}) // what is drawn to size is drawn anew

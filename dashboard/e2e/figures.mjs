@@ -2,8 +2,7 @@
 // files and the digest. Figures with the same name must be equal, and equal to what was added up by hand.
 import test from 'node:test'
 import assert from 'node:assert/strict'
-import { readFileSync } from 'node:fs'
-import { choose, close, mock, openIn, profile, shows, text, tile } from './browser.mjs'
+import { choose, close, download, mock, openIn, parseCSV, profile, shows, text, tile } from './browser.mjs'
 import { navigate } from './pages.mjs'
 import { PASSWORD, mailServer } from './setup.mjs'
 import { Shop, until } from './shop.mjs'
@@ -90,14 +89,6 @@ function readDigest({ raw }) {
   return [...section.matchAll(/^([^:\r\n]+): (?:(\d+) orders?, )?(€?[\d.]+%?)\r$/gm)]
     .flatMap(([, name, orders, value]) =>
       orders ? [['Awaiting payment', orders], ['Value awaiting payment', value]] : [[name, value]])
-}
-
-const parseCSV = file => file.replace('\ufeff', '').split('\r\n\r\n')[0].trim().split(/\r?\n/)
-  .map(row => [...row.matchAll(/(?:^|,)("(?:[^"]|"")*"|[^,]*)/g)].map(m => m[1].replace(/^"|"$/g, '')))
-
-async function download(page, button) {
-  const [file] = await Promise.all([page.waitForEvent('download'), button.click()])
-  return parseCSV(readFileSync(await file.path(), 'utf8'))
 }
 
 const FIELDS = { 'Payment method': 'method', Country: 'country', Product: 'base_product', Customer: 'customer',
@@ -202,7 +193,8 @@ export function figures(context) {
         await read(page, 'the report ' + report, figure)
         for (const panel of await page.locator('section.panel').all()) {
           await panel.locator('[aria-haspopup=menu]').click()
-          const [head, ...rows] = await download(page, page.getByRole('menuitem', { name: 'Save as CSV' }))
+          const save = page.getByRole('menuitem', { name: 'Save as CSV' })
+          const [head, ...rows] = await download(page, () => save.click())
           const charted = head[0] === 'From' && catalogue.find(one => head[2] === one.title + ' (EUR)')
           await (charted ? addUp('the chart of ' + report, charted.title, rows, 2) : checkFile([head, ...rows]))
         }
@@ -217,7 +209,7 @@ export function figures(context) {
 
     await t.test('the exports and the digest are read', async () => {
       await navigate(page, `/orders?${RANGE}`)
-      const [head, ...orders] = await download(page, page.locator('a[download]:has-text("Excel")'))
+      const [head, ...orders] = await download(page, () => page.click('a[download]:has-text("Excel")'))
       assert.deepEqual([...new Set(orders.map(o => o[head.indexOf('created_at')].slice(0, 10)))], [dateOf(0)])
       seen.push({ place: 'the export of orders', name: 'Orders', value: String(orders.length) })
       const events = `/v1/facts/events?format=excel&from=${dateOf(0)}&to=${dateOf(1)}&by=order_id&value=sum(total_sales)`

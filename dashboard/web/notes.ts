@@ -18,7 +18,7 @@ export function withPlainWarnings(body: Partial<api.Answer> | null) {
   if (!sorted.has(body)) {
     const warnings = body.warnings.flatMap((text, i) => {
       const note = body.notes?.[i]
-      if (text === body.meta!.warning) return []
+      if (text === body.meta!.warning && note?.code !== 'merged') return []
       if (!note) return text
       // The same orders can matter for a day and not for its month, so a space makes the two texts differ.
       const plain = note.text + (note.minor ? ' ' : '')

@@ -9,7 +9,7 @@ import { reached } from '../range.js'
 import { fresh } from '../store.js'
 
 /** A point to draw: one of a metric, or one computed from those. */
-export interface Point extends Pick<api.Point, 'start' | 'end' | 'value' | 'normal'> {
+export interface Point extends Pick<api.Point, 'start' | 'end' | 'value' | 'normal' | 'estimate'> {
   count?: number
   /** For a rolling value: the start of the period that it covers, in milliseconds. It is drawn at its end. */
   covers?: number

@@ -9,7 +9,7 @@ import { Change } from '../../ui/metric/change.js'
 import { eventsWord } from '../../ui/metric/words.js'
 import { figuresPath, loadFigures, useLoaded } from '../../ui/metric/load.js'
 import { useOrdersLink } from '../../ui/metric/orders.js'
-import { rank } from '../../ui/metric/ranking.js'
+import { isListed, rank } from '../../ui/metric/ranking.js'
 import type { Row } from '../../ui/metric/ranking.js'
 import { fileOf } from '../../ui/metric/splitfile.js'
 import { formatOf, hasNormal, isAverage } from '../../ui/metric/view.js'
@@ -27,7 +27,7 @@ export function Rows({ frame, view: asked, catalogue, note }: FigureProps) {
   const ordersOf = useOrdersLink(view)
   const { data } = loaded
   const isComparable = metric.unit !== 'money' || !by.includes('currency')
-  const all = rank(view, data?.figures ?? [], null).filter(r => r.count || r.value)
+  const all = rank(view, data?.figures ?? [], null).filter(isListed)
   // The highest averages are those of few events, so averages are sorted by their events.
   const size = (r: Row) => (isAverage(view) || !isComparable ? r.count : (r.value ?? 0))
   all.sort((a, b) => size(b) - size(a))
@@ -39,7 +39,7 @@ export function Rows({ frame, view: asked, catalogue, note }: FigureProps) {
   const [box, rows] = useStill(all, keyOf, MAX_SHOWN, scope) as [RefObject<HTMLUListElement>, Row[]]
   const warnings = data?.warnings.filter(w => !isAboutImport(w)) ?? []
   const coverage = coverageNote(data?.answer, eventsWord(metric.name))
-  const table = () => fileOf(view, all, data!.warnings)
+  const table = () => fileOf(view, data!.rest ? [...all, data!.rest] : all, data!.warnings)
   return (
     <Panel
       {...frame}

@@ -14,16 +14,18 @@ import { lookUp } from '../../ui/known.js'
 import { AdminLink } from '../../ui/named.js'
 import { Change } from '../../ui/metric/change.js'
 import { addressWith } from '../../ui/metric/controls.js'
-import { MAX_ROWS } from '../../ui/metric/load.js'
+import { MAX_ROWS, restLabels, restOf } from '../../ui/metric/load.js'
 import type { Get } from '../../ui/metric/load.js'
 import type { Period } from '../../ui/metric/period.js'
-import { judge } from '../../ui/metric/ranking.js'
+import { isListed, judge } from '../../ui/metric/ranking.js'
+import { nameInFile } from '../../ui/metric/splitfile.js'
 import { nameOf } from '../../ui/names.js'
 import { Behind, Warnings } from '../../ui/notes.js'
 import {
   comparisonWord,
   fieldsOf,
   filtersIn,
+  isAdditive,
   isAverage,
   isNarrowed,
   narrowed,
@@ -35,7 +37,17 @@ import type { Column } from '../../ui/sortable.js'
 import type { Split } from './declarations.js'
 import { FORMULAS, available } from './measures.js'
 import type { Measure } from './measures.js'
-import { Value, currencyOf, loadFormulas, loadMeasure, ordersOf, useAnswers, useTablePin, viewOf } from './values.js'
+import {
+  Value,
+  currencyOf,
+  loadFormulas,
+  loadMeasure,
+  ordersOf,
+  useAnswers,
+  useTablePin,
+  viewOf,
+  write,
+} from './values.js'
 import type { Row, Scope, Span } from './values.js'
 
 const FIRST_ROWS = 10
@@ -165,11 +177,36 @@ export function fileOf(view: View, by: string[], measures: Measure[], rows: Row[
       ...compared.map(m => heading(comparisonWord(view), m)),
     ],
     rows: rows.map(row => [
-      ...by.map(field => row.labels[field]),
+      ...by.map(field => nameInFile(field, row)),
       ...measures.map(m => cell(m, row.values[m.name])),
       ...compared.map(m => cell(m, row.compared?.base ?? null)),
     ]),
   }
+}
+
+/** Loads what the rows of a list that was cut leave of the totals, in both periods. */
+async function loadRest(get: Get, scope: Scope, measures: Measure[], period: Period, by: string[], rows: Row[]) {
+  const additive = measures.filter(m => m.unit !== 'time' && isAdditive(viewOf(scope, m).metric))
+  const totals = await Promise.all(additive.map(m => loadMeasure(get, scope, m, period)))
+  const rest: Row = { labels: restLabels(by), values: {} }
+  additive.forEach((m, i) => {
+    const [total] = totals[i].figures
+    const value = restOf(
+      m.counts ? total.count : total.value,
+      rows.map(row => row.values[m.name]),
+    )
+    rest.values[m.name] = value
+    if (m === measures[0])
+      rest.compared = {
+        ...total,
+        value,
+        base: restOf(
+          total.base,
+          rows.map(row => row.compared?.base),
+        ),
+      }
+  })
+  return additive.length ? rest : undefined
 }
 
 /** Loads a table's columns, and joins them by their labels. With `sort`, the server picks the rows of the first ones. */
@@ -199,14 +236,22 @@ async function loadRows(get: Get, scope: Scope, measures: Measure[], period: Per
     ]),
   )
   const rows = new Map<string, Row>()
-  for (const { labels, values } of parts.flatMap(part => part.rows)) {
+  const isCut = !!parts[0].isCut
+  // A list that was cut doesn't show that a row which it lacks has fallen to zero.
+  const earlier = isCut ? [] : (compared?.figures.map(({ labels }) => ({ labels, values: {} })) ?? [])
+  for (const { labels, values } of [...parts.flatMap(part => part.rows), ...earlier]) {
     const key = keyOf(labels)
     const known = rows.get(key)?.values ?? Object.fromEntries(blanks)
     rows.set(key, { labels, values: { ...known, ...values }, compared: changes.get(key) })
   }
-  const cut = others[0]?.isCut && !first ? [`Only the ${MAX_ROWS} largest rows are listed and sorted.`] : []
+  const listed = [...rows.values()].filter(
+    row => measures.some(m => row.values[m.name]) || (row.compared && isListed(row.compared)),
+  )
+  const isPart = compared?.rest || parts.some(part => part.isCut)
+  const rest = isPart ? await loadRest(get, scope, measures, period, by, listed) : undefined
+  const cut = isCut && !first ? [`Only the ${MAX_ROWS} largest rows are listed and sorted.`] : []
   const warnings = [...new Set([...parts.flatMap(part => part.warnings), ...cut])]
-  return { rows: [...rows.values()], warnings, isCut: !!first?.isCut }
+  return { rows: listed, rest, warnings, isCut: !!first?.isCut }
 }
 
 type Props = { scope: Scope; split: Split }
@@ -258,9 +303,10 @@ function Chosen({ scope, split, choices }: Props & { choices: [word: string, fie
   useEffect(() => {
     if (data) setCut(data.isCut)
   }, [data])
-  const rows = data?.rows.filter(row => measures.some(m => row.values[m.name])) ?? []
+  const rows = data?.rows ?? []
   const columns = data ? columnsOf(own, word, by, measures, rows, data.period) : []
   const warnings = data?.warnings ?? []
+  const others = data?.rest?.values[measures[0].name]
   const pin = useTablePin(split.id, split.title, scope.view.where, by)
   const choice = choices.length > 1 && (
     <div class="seg s" role="group" aria-label={split.title + ', by'}>
@@ -282,7 +328,7 @@ function Chosen({ scope, split, choices }: Props & { choices: [word: string, fie
       strip={<Warnings of={warnings} />}
       about={[split.note]}
       table={() => ({
-        ...fileOf(view, by, measures, sorted(rows, columns, sort), warnings),
+        ...fileOf(view, by, measures, [...sorted(rows, columns, sort), ...(data!.rest ? [data!.rest] : [])], warnings),
         period: !measures[0].allTime && data!.period,
       })}
     >
@@ -299,9 +345,14 @@ function Chosen({ scope, split, choices }: Props & { choices: [word: string, fie
               onSort={setSort}
             />
             {rows.length > limit && (
-              <button class="btn s metric-more" onClick={() => setLimit(MAX_ROWS)}>
+              <button class="btn s metric-more" onClick={() => setLimit(Infinity)}>
                 Show {rows.length - limit} more
               </button>
+            )}
+            {rows.length <= limit && !!others && (
+              <p class="muted sm reports-rest">
+                All others together: <b class="b">{write(view, measures[0], others)}</b>. Add a filter to see them.
+              </p>
             )}
           </>
         ) : (

@@ -15,7 +15,7 @@ import { MAX_ROWS, figuresPath, loadFigures, useLoaded } from './load.js'
 import type { Get } from './load.js'
 import { useOrdersLink } from './orders.js'
 import type { Period } from './period.js'
-import { rank } from './ranking.js'
+import { isListed, rank } from './ranking.js'
 import type { Row } from './ranking.js'
 import { titleOf } from '../figures.js'
 import { nameOf } from '../names.js'
@@ -49,7 +49,7 @@ async function loadRows(get: Get, view: View, period: Period, catalogue: api.Met
     isAverage(view) ? loadFigures(get, { ...view, compare: 'none' }, period, catalogue, []) : null,
     loadReasons(get, view, period, catalogue),
   ])
-  const rows = rank(view, loaded.figures, total?.figures[0].value ?? null).filter(r => r.count || r.base)
+  const rows = rank(view, loaded.figures, total?.figures[0].value ?? null).filter(isListed)
   return { ...loaded, rows, reasons, compared: rows.some(r => r.base != null) }
 }
 
@@ -206,7 +206,7 @@ export function Breakdown({ view: asked, catalogue, narrow, frame, sort: chosen,
       strip={<Warnings of={warnings.filter(w => w !== cut || isOpen || sort !== '-value')} />}
       of={[{ ready: !!data }]}
       call={data && figuresPath(view, data.period, view.by)}
-      table={() => fileOf(view, sorted(rows, columns, sort), warnings)}
+      table={() => fileOf(view, [...sorted(rows, columns, sort), ...(data!.rest ? [data!.rest] : [])], warnings)}
     >
       <Asked of={loaded}>
         {rows.length ? (

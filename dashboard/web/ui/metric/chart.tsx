@@ -17,7 +17,7 @@ import { chartPath, loadChart, useLoaded, watermarkOf } from './load.js'
 import type { Chart } from './load.js'
 import { Behind, Warnings } from '../notes.js'
 import { useOrdersLink } from './orders.js'
-import { overlaps, periodOf } from './period.js'
+import { isMomentary, overlaps, periodOf } from './period.js'
 import type { Period } from './period.js'
 import { timeFileOf } from './timefile.js'
 import { judge } from './ranking.js'
@@ -52,15 +52,15 @@ interface TotalProps {
 }
 
 /** Names the window with the highest value. */
-function Peak({ view, chart: { points, figures }, ordersOf }: TotalProps) {
+function Peak({ view, chart: { points, figures, period }, ordersOf }: TotalProps) {
   const peak = points.reduce((a, b) => (Number(b.value) > Number(a.value) ? b : a))
-  const [from, to] = [peak.start, peak.end].map(Date.parse)
-  if (isAverage(view) || overlaps(view.metric) || points.length < 3 || !(Number(peak.value) > 0)) return null
+  const [from, to] = [peak.covers ?? Date.parse(peak.start), Date.parse(peak.end)]
+  const format = formatOf(view.metric, { ...figures[0], isEstimate: peak.estimate })
+  if (isAverage(view) || isMomentary(view.metric, period) || points.length < 3 || !(Number(peak.value) > 0)) return null
   return (
     <span class="metric-peak muted sm">
-      Highest:{' '}
-      <Behind href={ordersOf({ from, to }, view.where)}>{formatOf(view.metric, figures[0])(Number(peak.value))}</Behind>
-      , {windowWord(from, to - from)}
+      Highest: <Behind href={ordersOf({ from, to }, view.where)}>{format(Number(peak.value))}</Behind>,{' '}
+      {windowWord(from, to - from)}
     </span>
   )
 }
@@ -158,8 +158,6 @@ export function MetricChart({
       about={[...remarksOf(view), ...hints]}
     />
   )
-  // A sliding window has one value and no history.
-  const hasHistory = view.metric.windows.find(w => w.name === chart?.period.step.name)?.kind !== 'sliding'
   const body = chart && (
     <>
       <p class="metric-total">
@@ -171,10 +169,10 @@ export function MetricChart({
       {goal && chart.period.months === 1 && <Progress goal={goal} view={view} catalogue={catalogue} />}
       {above?.(chart)}
       {!chart.figures[0].count && <p class="muted sm">None in this range.</p>}
-      {hasHistory && (
+      {!isMomentary(view.metric, chart.period) && (
         <BandChart
           points={chart.points}
-          format={formatOf(view.metric, chart.figures[0])}
+          format={formatOf(view.metric, { ...chart.figures[0], isEstimate: chart.points.some(p => p.estimate) })}
           label={`${titleOf(view.metric.name)} over time, ${spanWord(chart.period)}`}
           unit={view.metric.unit}
           additive={!isAverage(view) && !overlaps(view.metric)}

@@ -2,14 +2,15 @@
 import { useState } from 'preact/hooks'
 import type * as api from 'weir/api'
 import { query } from '../../api.js'
-import { isDate } from '../../format.js'
+import * as f from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Icon } from '../../icons.js'
 import { go, route, to } from '../../router.js'
 import { shop } from '../../shop.js'
 import { lazy } from '../lazy.js'
+import { hasOrders } from '../noorders.js'
 import { Filters } from './filters.js'
-import { iso, onlyCurrency } from './load.js'
+import { comparisonOf, iso, onlyCurrency } from './load.js'
 import { overlaps } from './period.js'
 import type { Period } from './period.js'
 import { COMPARISONS, QUANTILES, comparisonWord, hasNormal, mayHaveMoney, whereParam } from './view.js'
@@ -61,7 +62,7 @@ function Comparison({ view, period }: Pick<Props, 'view' | 'period'>) {
   const [isAsking, ask] = useState(false)
   const options = [
     ...Object.entries(COMPARISONS).filter(([name]) => name !== 'normal' || hasNormal(view)),
-    ...(isDate(view.compare) ? [[view.compare, comparisonWord(view)]] : []),
+    ...(f.isDate(view.compare) ? [[view.compare, comparisonWord(view)]] : []),
     ...(period ? [['custom', 'Custom period…']] : []),
   ]
   const choose = (compare: string) => change({ compare })
@@ -76,6 +77,13 @@ function Comparison({ view, period }: Pick<Props, 'view' | 'period'>) {
       {isAsking && period && <CustomPeriod {...{ view, period }} onChoose={choose} onClose={() => ask(false)} />}
     </>
   )
+}
+
+/** Names the period that figures are compared with, or says why they aren't. */
+function Compared({ view, period, catalogue }: Props & { period: Period }) {
+  const earlier = comparisonOf(view, period, catalogue)
+  const text = typeof earlier === 'string' ? earlier : earlier && 'Compared with ' + f.period(earlier.from, earlier.to)
+  return text ? <span class="metric-compared muted sm">{text}</span> : null
 }
 
 interface Props {
@@ -122,6 +130,7 @@ export function Controls({ view, period, catalogue, children }: Props) {
         />
       )}
       <Filters metric={metric} where={where} ignored={ignored} onChange={filter} />
+      {period && hasOrders() && <Compared {...{ view, period, catalogue }} />}
     </div>
   )
 }

@@ -12,8 +12,8 @@ import { isTransient } from '../../request.js'
 import { route } from '../../router.js'
 import { catalogue as known, fresh, ordersAt, paused, rangeName } from '../../store.js'
 import { shop } from '../../shop.js'
-import { coverOf, cutAt, hasStepAt, overlaps, periodOf, shiftOf } from './period.js'
-import type { Period, Step } from './period.js'
+import { coverOf, cutAt, hasStepAt, isMomentary, leadOf, overlaps, periodOf, shiftOf, windowOf } from './period.js'
+import type { Period } from './period.js'
 import type { Figure } from './ranking.js'
 import { FACT_WINDOWS, isAdditive, isAverage, isLive, mayHaveMoney, whereParam } from './view.js'
 import type { Currency, Filter, Metric, View } from './view.js'
@@ -118,7 +118,6 @@ function pathOf(view: View, { from, to, window = 'all', tz, by = [], normal }: R
   return `/v1/metrics/${metric.name}?` + query(params)
 }
 
-const lengthOf = ({ metric }: View, step: Step) => metric.windows.find(w => w.name === step.name)!.length_seconds * 1000
 const isNormal = (view: View) => view.compare === 'normal' && !overlaps(view.metric)
 
 /** Returns the query for the points of a period, or of its counterpart in an earlier one. */
@@ -128,16 +127,18 @@ function pointsPath(view: View, period: Period, shift = (t: number) => t, normal
   return pathOf(view, { ...sliding(step.ms === 60e3 ? period : {}, span), window: step.name, tz: step.tz, normal, by })
 }
 
-export const chartPath = (view: View, period: Period) => pointsPath(view, period, undefined, isNormal(view))
+export const chartPath = (view: View, period: Period) =>
+  pointsPath(view, period, t => t - leadOf(windowOf(view.metric, period.step)), isNormal(view))
 
 /** Returns the query for a line for each value of a view's first field. */
 export const linesPath = (view: View, period: Period) => pointsPath(view, period, undefined, false, view.by.slice(0, 1))
 
-/** Returns the query for one figure per combination of labels. Of overlapping windows, it reads the last. */
+/** Returns the query for one figure per combination of labels. Of a sliding window, it reads the present value. */
 export function figuresPath(view: View, period: Period, by: string[]) {
   const { to, step, watermark } = period
-  if (!overlaps(view.metric)) return pathOf(view, { ...sliding(period, period), by, normal: isNormal(view) })
-  const last = Math.floor((Math.min(to, watermark) - lengthOf(view, step)) / step.ms) * step.ms
+  if (!isMomentary(view.metric, period)) return pathOf(view, { ...sliding(period, period), by, normal: isNormal(view) })
+  const last =
+    Math.floor((Math.min(to, watermark) - windowOf(view.metric, step)!.length_seconds * 1000) / step.ms) * step.ms
   return pathOf(view, { from: last, to: last + step.ms, window: step.name, by })
 }
 
@@ -158,26 +159,36 @@ function exactFor(view: View, from: number, to: number, watermark: number): View
 }
 
 /** Returns the earlier period up to the same point as the present one has reached, or null if there is none. */
-export function earlierOf(present: View, period: Period, catalogue: api.MetricsOutputBody, by: string[] = []) {
+export function earlierOf(...of: Parameters<typeof comparisonOf>) {
+  const earlier = comparisonOf(...of)
+  return typeof earlier === 'string' ? null : earlier
+}
+
+/** Is like earlierOf, but returns a sentence with the reason if a comparison is asked for and can't be made. */
+export function comparisonOf(present: View, period: Period, catalogue: api.MetricsOutputBody, by: string[] = []) {
   if (['normal', 'none'].includes(present.compare) || overlaps(present.metric)) return null
   const shift = shiftOf(present.compare, period)
-  if (shift(period.from) >= period.from) return null // the range has moved to before a chosen date
+  const refusal = (why: string) =>
+    `Nothing is compared, because the other period starts on ${f.day(shift(period.from), true)}, ${why}.`
+  if (shift(period.from) >= period.from) return refusal('which isn’t earlier than this one')
   const view = exactFor(present, shift(period.from), shift(period.until), period.watermark)
   // The facts aren't prorated. The present period has the running minute's orders, so the earlier one gets that minute.
   const until = isLive(view, by) ? period.until : Math.ceil(period.until / 60e3) * 60e3
   const [from, to] = [shift(period.from), shift(until)]
   // Everything has grown since a period in which the shop was open only in part. In a month, some hours don't matter.
   const opened = view.metric.orders?.first || Date.parse(catalogue.overview.since ?? '')
-  if (from < opened - (to - from > 27 * DAY ? DAY : 0)) return null
-  if (!isLive(view, by) && from < view.metric.storedSince!) return null
+  if (from < opened - (to - from > 27 * DAY ? DAY : 0))
+    return refusal(`before the first order (${f.day(opened, true)} ${f.clock(opened)})`)
+  if (!isLive(view, by) && from < view.metric.storedSince!) return refusal('before the oldest order that is stored')
   const cover = coverOf(view.metric, from, to, period.watermark)
+  if (!cover) return from < to ? refusal('before the oldest value that is kept') : null
   // While the period runs, this end moves every minute. As a relative time, it leaves the query as it is.
-  const isMoving = !isLive(view, by) && period.until === Date.parse(catalogue.meta.watermark ?? '') && cover?.to === to
-  const end = isMoving && period.until < until ? `now-${(until - to) / 1000 - 60}s/1m` : cover?.to
+  const isMoving = !isLive(view, by) && period.until === Date.parse(catalogue.meta.watermark ?? '') && cover.to === to
+  const end = isMoving && period.until < until ? `now-${(until - to) / 1000 - 60}s/1m` : cover.to
   // Older minutes are kept as quarter hours, which don't move with every minute.
   const moving = period.slides && cutAt(view.metric, from, period.watermark) === 60e3 ? period : undefined
-  const asked = moving && cover ? sliding(moving, cover) : { from: cover?.from ?? 0, to: end! }
-  return cover && { view, shift, from, to, cover, asked, ends: cover.excess.map(one => sliding(moving ?? {}, one)) }
+  const asked = moving ? sliding(moving, cover) : { from: cover.from, to: end }
+  return { view, shift, from, to, cover, asked, ends: cover.excess.map(one => sliding(moving ?? {}, one)) }
 }
 
 /** Returns the parameters that ask why a view's total changed, or null if the facts have nothing to compare it with. */
@@ -204,12 +215,26 @@ export interface Figures {
   warnings: string[]
   /** Only the largest MAX_ROWS figures are listed. */
   isCut: boolean
+  /** What a list that was cut leaves out in both periods, if its values add up. */
+  rest?: Figure
   /** The earlier period, if the figures are compared with one. `rough` means that its ends are prorated. */
   earlier?: { from: number; to: number; rough: boolean }
 }
 
 /** Reports whether a point without a value is unknown rather than empty. Facts have no points for empty windows. */
 const isUnknown = (a?: api.Answer, p?: api.Point) => (p ? p.count > 0 || a?.source === 'facts' : isUnpaid(a))
+
+const ESTIMATES = 'Some of these values are estimates.'
+const hasEstimates = (a?: api.Answer) => !!a?.series.some(s => s.points.some(p => p.estimate))
+
+const sum = (values: (number | null | undefined)[]) => values.reduce<number>((sum, v) => sum + (v ?? 0), 0)
+
+/** Returns what some values leave of their total, or null if that is unknown. */
+export const restOf = (total: number | null | undefined, listed: (number | null | undefined)[]) =>
+  total == null ? null : total - sum(listed)
+
+/** Returns the labels of the row that has the rest of a list. */
+export const restLabels = (by: string[]) => Object.fromEntries(by.map(field => [field, '(other)']))
 
 /** Loads a figure for each combination of the given labels, including those that only the comparison has. */
 export async function loadFigures(
@@ -248,6 +273,7 @@ export async function loadFigures(
       name: series?.name,
       value: numeric(p?.value) ?? (isUnknown(answer, p) ? null : nothing),
       isUnpaid: isUnpaid(answer),
+      isEstimate: p?.estimate || was?.estimate,
       count: p?.count ?? 0,
       top: p?.top,
     }
@@ -264,7 +290,17 @@ export async function loadFigures(
   const warnings = [...(answer.warnings ?? []), ...((compared && before.warnings) || [])]
   if (answer.source === 'facts' && period.from < storedSince && !answer.kept_since)
     warnings.push(`Only orders since ${f.stamp(storedSince, 0)} are stored, so earlier ones are missing here.`)
+  if (hasEstimates(answer) || (compared && hasEstimates(before))) warnings.push(ESTIMATES)
   const out: Figures = { figures, answer, warnings, isCut }
+  if ((isCut || (compared && wasCut)) && isAdditive(view.metric) && !by.includes('currency')) {
+    const left = (a: api.Answer, of: 'value' | 'base') =>
+      restOf(
+        sum(a.series.map(s => numeric(s.points[0]?.value))),
+        figures.map(figure => figure[of]),
+      )
+    const [value, base] = [left(answer, 'value'), compared ? left(before, 'base') : null]
+    out.rest = { ...currencyOf(view, answer.series[0]), labels: restLabels(by), value, base, count: 0 }
+  }
   if (compared) {
     const rough = earlier.cover.excess.length > 0 && cutAt(view.metric, earlier.from, period.watermark) > 60e3
     out.earlier = { from: earlier.from, to: earlier.to, rough }
@@ -321,22 +357,22 @@ export async function loadChart(
   ])
   const [present, past] = [now, before].map(a => byStart(a?.series[0]))
   const valueAt = readerOf(view, period, now)
+  const lead = leadOf(windowOf(view.metric, step))
   const points = bounds.slice(0, -1).map((start, i): Point => {
-    const p = present.get(start)
+    const p = present.get(start - lead)
     // The 31st has no counterpart in a shorter month.
     const then = drawn && total.earlier && drawn(start) < drawn(bounds[i + 1]) ? drawn(start) : null
     // Beside the whole of its counterpart, an unfinished last window would look like a fall.
     const isPartial = i === bounds.length - 2 && bounds[i + 1] > watermark && !isAverage(view)
     const previous = then && !isPartial ? { value: valueAt(before, past.get(then), then), start: iso(then) } : undefined
-    // Several overlapping windows are open at once, and would look like a fall.
-    const hidden = overlaps(view.metric) && start + lengthOf(view, step) > watermark
-    const value = hidden ? null : valueAt(now, p, start)
-    return { ...p, start: iso(start), end: iso(bounds[i + 1]), value, previous }
+    const covers = lead ? start - lead : undefined
+    return { ...p, start: iso(start), end: iso(bounds[i + 1]), value: valueAt(now, p, start), previous, covers }
   })
   // After an import, all time ends with months in which nothing happened but a late parcel.
   const last = view.range === 'all' && !view.from && view.metric.orders?.last
   while (last && points.length > 1 && !points.at(-1)!.count && bounds[points.length - 1] > last) points.pop()
-  return { ...total, points, warnings: [...total.warnings, ...(now.warnings ?? [])] }
+  const estimates = hasEstimates(now) ? [ESTIMATES] : []
+  return { ...total, points, warnings: [...total.warnings, ...(now.warnings ?? []), ...estimates] }
 }
 
 export interface Loaded<T> {

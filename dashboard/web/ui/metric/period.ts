@@ -13,6 +13,8 @@ const DAY = 24 * HOUR
 /** Charts get at most AUTO_POINTS by themselves, and MAX_POINTS if the user picks the step. */
 const AUTO_POINTS = 400
 const MAX_POINTS = 1200
+/** Overlapping windows have no coarser step, so a longer range shows only its newest ones. */
+const MAX_OVERLAPPING = 1440
 
 export interface Step {
   /** The value of the API's parameter `window`. */
@@ -46,8 +48,16 @@ export interface Period {
 const floor = (t: number, ms: number) => Math.floor(t / ms) * ms
 const tumbling = (m: Metric) => m.windows.filter(w => w.kind === 'tumbling')
 
-/** Reports whether all of a metric's windows overlap, so that the API can't add them up. */
+/** Reports whether all of a metric's windows overlap, so that its points don't add up. */
 export const overlaps = (m: Metric) => tumbling(m).length === 0
+
+/** Reports whether a period is shown in a sliding window, which has one value and no history. */
+export const isMomentary = (m: Metric, { step }: Period) => windowOf(m, step)?.kind === 'sliding'
+
+/** Returns how long before its last step a window starts. A hopping window is drawn at that step. */
+export const leadOf = (w?: api.WindowInfo) => (w?.kind === 'hopping' ? (w.length_seconds - w.every_seconds) * 1000 : 0)
+
+export const windowOf = (m: Metric, step: Step) => m.windows.find(w => w.name === step.name)
 
 /** Reports whether a window can be read at time t. Once the stream has dropped hours and days, the facts have them. */
 const isKept = (m: Metric, w: api.WindowInfo, t: number, watermark: number) =>
@@ -119,15 +129,19 @@ function monthsOf(view: View, from: number, to: number) {
 /** Rounds a view's range out to whole windows, and cuts off what is no longer kept. Returns null if nothing is. */
 export function periodOf(view: View, watermark: number): Period | null {
   const m = view.metric
-  const [start, end] = askedOf(view, watermark)
+  const [start, asked] = askedOf(view, watermark)
   const [longest] = [...(overlaps(m) ? m.windows : tumbling(m))].sort((a, b) => b.kept_seconds - a.kept_seconds)
   const every = longest.every_seconds * 1000
-  const oldest = floor(watermark - longest.kept_seconds * 1000, every) + every
-  const first = isKept(m, longest, floor(start, every), watermark) ? start : Math.max(start, oldest)
-  const months = monthsOf(view, start, end)
+  const oldest = floor(watermark - longest.kept_seconds * 1000, every) + every + leadOf(longest)
+  const kept = isKept(m, longest, floor(start, every) - leadOf(longest), watermark) ? start : Math.max(start, oldest)
+  const most = overlaps(m) ? MAX_OVERLAPPING : MAX_POINTS
+  // A range such as this month ends in the future, where there is nothing to draw.
+  const end = overlaps(m) ? Math.min(asked, floor(Math.max(start, watermark), every) + every) : asked
+  const first = overlaps(m) ? Math.max(kept, end - most * every) : kept
+  const months = overlaps(m) ? undefined : monthsOf(view, start, end)
   const isAll = !view.from && view.range === 'all'
   const points = (s: Step) => (end - first) / s.ms
-  const fitting = first < end ? stepsOf(m, first, watermark).filter(s => points(s) <= MAX_POINTS) : []
+  const fitting = first < end ? stepsOf(m, first, watermark).filter(s => points(s) <= most) : []
   // Whole weeks would add days of other months.
   const steps = fitting.filter((s, i) => i === 0 || (points(s) > 1 && !(months && s.name === 'week')))
   // Refunds and the like come days after their sales, so a quiet hour could have a rate of 500%.

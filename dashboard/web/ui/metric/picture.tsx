@@ -55,7 +55,8 @@ type Data = Awaited<ReturnType<typeof load>> & { period: Period }
 function Picture({ view, data, label, onPick }: Pick<Props, 'view' | 'onPick'> & { data: Data; label: string }) {
   const ordersOf = useOrdersLink(view)
   const largest = [...data.byKey.values()].reduce((most, one) => Math.max(most, one.value ?? 0), 0)
-  const format = formatOf(view.metric, data.figures[0], largest)
+  const isEstimate = [...data.byKey.values()].some(one => one.isEstimate)
+  const format = formatOf(view.metric, { ...data.figures[0], isEstimate }, largest)
   const cellOf = (...ticks: Tick[]): Cell => {
     const labels = Object.assign({}, ...ticks.map(tick => tick.labels))
     const figure = data.byKey.get(keyOf(view, labels))
@@ -95,7 +96,7 @@ function Picture({ view, data, label, onPick }: Pick<Props, 'view' | 'onPick'> &
   )
 }
 
-function tableOf(view: View, { draw, axes, figures, points }: Data, warnings: string[]) {
+function tableOf(view: View, { draw, axes, figures, points, rest }: Data, warnings: string[]) {
   if (draw === 'lines' && figures.length) {
     const [{ field, ticks }] = axes
     const columns = ticks.map((tick, i) => ({
@@ -106,7 +107,7 @@ function tableOf(view: View, { draw, axes, figures, points }: Data, warnings: st
   }
   const isRanked = draw === 'bars' && !isSequence(view.by[0])
   const rows = isRanked ? [...figures].sort((a, b) => (b.value ?? 0) - (a.value ?? 0)) : inOrder(view.by, figures)
-  return fileOf(view, rows, warnings)
+  return fileOf(view, rest ? [...rows, rest] : rows, warnings)
 }
 
 export function PicturePanel({ frame, view: asked, catalogue, draw: wanted, note, onPick }: Props) {

@@ -11,6 +11,8 @@ export interface Figure extends Currency {
   value: number | null
   /** The value is unknown, because none of the orders is known to be paid. */
   isUnpaid?: boolean
+  /** The value, or the one that it is compared with, may differ from that of the stored orders. */
+  isEstimate?: boolean
   /** The number of events behind the value. */
   count: number
   /** The value that it is compared with, and the number of events behind that, if it was measured. */
@@ -19,6 +21,9 @@ export interface Figure extends Currency {
   normal?: api.NormalRange
   top?: api.TopEntry[]
 }
+
+/** Reports whether a table lists a figure. One that fell to zero stays, or the earlier period wouldn't add up. */
+export const isListed = ({ count, value, base }: Figure) => !!(count || value || base)
 
 export interface Row extends Figure {
   /** The harm done by the difference: in the metric's unit for totals, and weighted by `count` for averages. */

@@ -5,17 +5,20 @@ import type { Figure } from './ranking.js'
 import { comparisonWord, formatOf, inFile } from './view.js'
 import type { View } from './view.js'
 
+/** Returns a row's name as the page has it. Ids stay as they are, so that the file can be joined with others. */
+export const nameInFile = (field: string, row: Pick<Figure, 'labels'>) =>
+  /^customer$|_id$/.test(field) && !/^\((none|other)\)$/.test(row.labels[field])
+    ? row.labels[field]
+    : wordOf(field, row)
+
 export function fileOf(view: View, rows: Figure[], warnings: string[] = []) {
   const { metric, by } = view
   const isMoney = metric.unit === 'money'
   const hasCurrency = isMoney && !by.includes('currency')
   const values = rows.some(r => r.base != null) ? (['value', 'base'] as const) : (['value'] as const)
-  // Ids stay as they are, so that the file can be joined with others.
   const isNamed = by.includes('product_id') && rows.some(r => r.name)
   const lines = rows.map(r => [
-    ...by.map(field =>
-      /^customer$|_id$/.test(field) && r.labels[field] !== '(none)' ? r.labels[field] : wordOf(field, r),
-    ),
+    ...by.map(field => nameInFile(field, r)),
     ...(isNamed ? [r.name] : []),
     ...(hasCurrency ? [r.currency] : []),
     ...values.map(of => inFile(view, r.exponent, r[of])),

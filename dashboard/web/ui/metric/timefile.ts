@@ -29,7 +29,7 @@ export function timeFileOf(view: View, money: Currency, points: Point[], columns
       })),
     ],
     rows: points.map((p, i) => [
-      Date.parse(p.start),
+      p.covers ?? Date.parse(p.start),
       Date.parse(p.end),
       ...columns.map(({ values }) => inFile(view, money.exponent, values[i])),
     ]),

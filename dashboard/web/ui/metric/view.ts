@@ -218,15 +218,17 @@ export interface Currency {
 
 /**
  * Returns a function that writes a metric's values. With `top`, it writes a tick of an axis that ends there. If the
- * `largest` amount of a table drops its cents, all do, so that their digits line up.
+ * `largest` amount of a table drops its cents, all do, so that their digits line up. An estimate gets the sign ≈.
  */
-export function formatOf({ unit }: { unit: string }, { currency, exponent }: Currency, largest = 0) {
-  return (value: number | null, top?: number): string => {
-    if (value == null) return '–'
+export function formatOf({ unit }: { unit: string }, of: Currency & { isEstimate?: boolean }, largest = 0) {
+  const { currency, exponent } = of
+  const write = (value: number, top?: number): string => {
     if (unit === 'seconds') return f.durationText(value)
     if (unit === 'ratio') return f.percentText(value, top != null && top >= 0.1 ? 0 : 1)
     if (unit !== 'money') return f.number(value, Math.abs(value) < 10 ? 1 : 0)
     if (top != null) return f.moneyAxis(value, currency, exponent, top)
     return f.figureMoney({ amount: BigInt(Math.round(value)).toString(), currency, exponent }, largest)
   }
+  return (value: number | null, top?: number) =>
+    value == null ? '–' : (of.isEstimate && top == null ? '≈\u00a0' : '') + write(value, top)
 }

@@ -1,7 +1,7 @@
 // What is said beside a figure: its period, and its caveats.
 import * as f from '../../format.js'
 import type { Figures } from './load.js'
-import { overlaps } from './period.js'
+import { isMomentary, overlaps } from './period.js'
 import type { Period } from './period.js'
 import { isUnsettled } from './ranking.js'
 import type { View } from './view.js'
@@ -21,8 +21,10 @@ export const caveatsOf = (view: View, { answer: { meta }, warnings, period }: Fi
   [
     ...warnings,
     meta.counted_since && `Counting started ${f.moment(Date.parse(meta.counted_since))}. Earlier values are missing.`,
-    overlaps(view.metric) &&
-      `This metric’s windows overlap, so figures cover only the last ${period.step.word} window.`,
+    isMomentary(view.metric, period)
+      ? `This metric’s window slides, so figures cover only the last ${period.step.word}.`
+      : overlaps(view.metric) &&
+        `Each point covers the ${period.step.word} up to it. The points overlap, so they don’t add up to the total.`,
   ].filter(Boolean)
 
 /** Lists what always holds for a figure, for its explanation. */

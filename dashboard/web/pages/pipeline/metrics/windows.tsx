@@ -53,11 +53,12 @@ function rowsOf(answer: api.Answer, labels: string[], starts: number[]) {
     const byStart = new Map(series.points.map(p => [Date.parse(p.start), p.quantiles?.['0.5'] ?? p.value]))
     const values = starts.map(start => (byStart.get(start) == null ? empty : Number(byStart.get(start))))
     const { currency = '' } = series.labels
+    const isEstimate = series.points.some(p => p.estimate)
     return {
       names: labels.map(label => nameOf(label, series.labels[label] ?? '')),
       key: JSON.stringify(series.labels),
       currency,
-      format: formatOf(answer, { currency, exponent: series.exponent ?? 2 }),
+      format: formatOf(answer, { currency, exponent: series.exponent ?? 2, isEstimate }),
       values,
       now: values.at(-1)!,
       highest: Math.max(...values.map(value => value ?? 0)),
