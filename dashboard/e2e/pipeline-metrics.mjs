@@ -123,6 +123,11 @@ export function pipelineMetrics(at) {
       await shows(page, 'the new decline', rows, '400000 1 1,424242 0 3,555555 0 1')
       await hear(/"type":"delta".*"bin":"400000"/)
       await check(page, 'the saved metric')
+
+      await page.goto(shop.url + '/explore/declines_by_bin?range=24h')
+      await shows(page, 'the total in Explore', text('.metric-total b'), '5')
+      await shows(page, 'the fullest window', text('.metric-peak'), /^Highest: 4, /)
+      await shows(page, 'the first BIN', text('.metric-rows tbody td'), '424242')
       await close(page)
     })
 

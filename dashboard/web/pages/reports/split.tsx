@@ -306,7 +306,7 @@ function Chosen({ scope, split, choices }: Props & { choices: [word: string, fie
   const rows = data?.rows ?? []
   const columns = data ? columnsOf(own, word, by, measures, rows, data.period) : []
   const warnings = data?.warnings ?? []
-  const others = data?.rest?.values[measures[0].name]
+  const summed = measures.find(m => data?.rest?.values[m.name])
   const pin = useTablePin(split.id, split.title, scope.view.where, by)
   const choice = choices.length > 1 && (
     <div class="seg s" role="group" aria-label={split.title + ', by'}>
@@ -349,9 +349,10 @@ function Chosen({ scope, split, choices }: Props & { choices: [word: string, fie
                 Show {rows.length - limit} more
               </button>
             )}
-            {rows.length <= limit && !!others && (
+            {rows.length <= limit && summed && (
               <p class="muted sm reports-rest">
-                All others together: <b class="b">{write(view, measures[0], others)}</b>. Add a filter to see them.
+                {summed.title} of all other rows:{' '}
+                <b class="b">{write(view, summed, data!.rest!.values[summed.name])}</b>
               </p>
             )}
           </>
