@@ -60,12 +60,13 @@ export function today(at) {
   })
 
   test('Home blames chance or card testing only if they explain the failed payments', async () => {
-    const { browser, shop } = at(), page = await open(browser)
+    const { browser, shop } = at(), page = await open(browser, null, { author: 'ana' })
     const today = { failed: 69, of: 160, normal_share: 0.05, card_testing: 9,
       error: { decline_code: 'processor_error', count: 60 } }
-    let payments, resolved
+    let payments, resolved, checkedAt, current = []
     await mock(page, '**/v1/incidents?*', route => route.fulfill({ json: { state: 'normal', total: null, meta: {},
-      payments, incidents: route.request().url().includes('resolved') ? resolved : [] } }))
+      checked_at: checkedAt, payments,
+      incidents: route.request().url().includes('resolved') ? resolved : current } }))
     await mock(page, '**/v1/metrics/payment_success_rate?window=all*normal=true*', async route => {
       const json = await (await route.fetch()).json()
       Object.assign(json.series[0].points[0], { value: 0.569, normal: { low: 0.912, mid: 0.95, high: 0.986 } })
@@ -85,6 +86,18 @@ export function today(at) {
       await page.goto(shop.url + '/')
       await shows(page, 'the verdict for ' + explained_by, text('.today-verdict'), want)
     }
+
+    // An incident has left the open ones, and the resolved ones don't have it yet.
+    payments = { ...today, explained_by: 'neither' }
+    current = [{ ...OUTAGE, actual: { failed: 55 } }]
+    checkedAt = '2026-03-03T10:26:00Z'
+    await page.route('**/v1/incidents/i-1/decisions', route => route.fulfill({ json: OUTAGE }))
+    await page.goto(shop.url + '/')
+    await page.click('text=Not a problem')
+    current = []
+    await page.click('text=Planned work') // which loads the open ones again
+    await shows(page, 'the verdict just after the end', text('#verdict'), 'Back to normal since 10:26')
+
     assert.deepEqual(await page.evaluate(`import('/pages/today/reasons.js').then(m =>
       [0, 2500].map(value => m.isBeyondChance(value, { low: 2933, mid: 7000, high: 11100 })))`), [true, false])
     await page.unrouteAll({ behavior: 'ignoreErrors' })

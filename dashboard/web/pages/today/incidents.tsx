@@ -212,7 +212,7 @@ function Cost({ loss, open }: { loss: api.IncidentLoss; open: boolean }) {
         {estimate(Number(loss.amount), loss.currency, loss.exponent)}
       </b>
       <span>{open ? 'lost so far' : 'lost'}</span>
-      {open && perMinute > 0 && <span>{estimate(perMinute, loss.currency, loss.exponent)} a minute so far</span>}
+      {open && perMinute > 0 && <span>{estimate(perMinute, loss.currency, loss.exponent)} a minute</span>}
       {!!loss.missing?.length && <span>without {loss.missing.join(', ')}</span>}
     </div>
   )

@@ -160,7 +160,9 @@ export function periodOf(view: View, watermark: number): Period | null {
   if (!step) return null
   const bounds = [startOf(step, first)]
   while (bounds.at(-1)! < end) bounds.push(startOf(step, first, bounds.length))
-  const [from, to] = free(step) ? [first, end] : [bounds[0], bounds.at(-1)!]
+  const [drawn, to] = free(step) ? [first, end] : [bounds[0], bounds.at(-1)!]
+  // The total of hopping windows comes from the stored orders, so it covers the whole range even if the chart can't.
+  const from = windowOf(m, step)?.kind === 'hopping' ? floor(start, step.ms) : drawn
   const until = Math.min(watermark, months && step.name === 'month' ? end : to)
   const named = view.from ? undefined : rangeOf(view.range)
   const slides = to - from === named?.ms && to - from < 12 * HOUR && to === floor(watermark, MINUTE) + MINUTE

@@ -25,6 +25,7 @@ export const caveatsOf = (view: View, { answer: { meta }, warnings, period }: Fi
       ? `This metric’s window slides, so figures cover only the last ${period.step.word}.`
       : overlaps(view.metric) &&
         `Each point covers the ${period.step.word} up to it. The points overlap, so they don’t add up to the total.`,
+    period.from < period.bounds[0] && `The chart starts later than the total: ${f.stamp(period.bounds[0], 0)}.`,
   ].filter(Boolean)
 
 /** Lists what always holds for a figure, for its explanation. */
