@@ -170,8 +170,13 @@ export function figures(context) {
         const figure = catalogue.find(one => one.title === heading.replace(' (EUR)', ''))
         if (!figure || !by.length) continue
         const { series } = await shop.get(`/v1/metrics/${figure.name}?source=facts&window=all&${RANGE}&by=${by}`)
+        // The file has the page's names, except for customers.
+        const names = await page.evaluate(async ([by, series]) => {
+          const { nameOf } = await import('/ui/names.js')
+          return series.map(({ labels }) => by.map(f => f === 'customer' ? labels[f] : nameOf(f, labels[f])).join())
+        }, [by, series])
         for (const row of rows) {
-          const value = series.find(s => by.every((field, n) => s.labels[field] === row[n]))?.points[0].value ?? 0
+          const value = series[names.indexOf(row.slice(0, by.length).join())]?.points[0].value ?? 0
           const want = { money: value / 100, ratio: Number(Number(value).toFixed(4)) }[figure.unit] ?? Number(value)
           assert.equal(Number(row[i]), want, `${heading} of ${row[0]}`)
         }
