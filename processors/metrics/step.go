@@ -74,8 +74,9 @@ func (o *Output) Reset() { *o = Output{Deltas: o.Deltas[:0]} }
 // Step folds a delta, or a timer, into a row, which is empty if isNew. An error means that bytes of the row or of the delta are
 // damaged; nothing of the row is then to be stored.
 //
-// An event counts as long as its window is kept, however late it comes: the grace only says when a window is called final. An event
-// joins a session that is already counted until the grace has passed, and makes a session of its own after that.
+// An event counts as long as its window is kept, however late it comes: the grace only says when a window is called
+// final. Until the grace has passed, an event also joins a session that is already counted. After that, it makes a
+// session of its own.
 func Step(set *metric.Set, row *table.Cell, isNew bool, in *Input, out *Output) error {
 	m := set.MetricOf(in.Key)
 	if in.Timer {
