@@ -157,7 +157,8 @@ func keepArchived(o *table.Order, ev *event.Event) {
 	if !ev.Type.IsPayment() {
 		ev.RemovePersonal()
 	}
-	ev.Attributes = slices.DeleteFunc(ev.Attributes, func(a event.AttributeValue) bool { return !IsArchivedField(a.Name) })
+	isRemoved := func(a event.AttributeValue) bool { return !IsArchivedField(a.Name) }
+	ev.Attributes = slices.DeleteFunc(ev.Attributes, isRemoved)
 }
 
 // shelfOf returns the row for a shelf with the given orders, or nil if there are none. Like an order's row, it is the

@@ -89,8 +89,8 @@ func TestOldRefundKeepsItsOrderInTheTableForTheSinks(t *testing.T) {
 func TestWooCommercesRepeatedRefundsCountOnceForAnArchivedOrder(t *testing.T) {
 	s := newArchivingShop(t, sim.Config{}, &Archive{Retention: 100 * 24 * time.Hour})
 	refund := func(id, seen string) string {
-		return fmt.Sprintf("2026-01-01T12:00 payment.refunded o1 amount=5.00 EUR id=woocommerce:1:refund:%s refund=%[1]s "+
-			"snapshot.taken_at=%s\n", id, seen)
+		return fmt.Sprintf("2026-01-01T12:00 payment.refunded o1 amount=5.00 EUR id=woocommerce:1:refund:%s "+
+			"refund=%[1]s snapshot.taken_at=%s\n", id, seen)
 	}
 	const order = "2026-01-01T12:00 order.created o1 total=20.00 EUR id=woocommerce:1:created\n"
 	s.play(order+refund("7", "2026-01-01T15:00:00Z"), "2026-01-02")
