@@ -51,12 +51,12 @@ func TestTheFactsAnswerWhatTheStreamRefuses(t *testing.T) {
 	s.problem(t, "/v1/metrics/orders?window=all&from=2025-03-01T10:30:00Z&source=stream", 422)
 }
 
-func TestAnEmptyEarlierPeriodThatIsNotTheCalendarsHasAWarning(t *testing.T) {
+func TestWithoutASourceFebruaryIsComparedWithJanuary(t *testing.T) {
 	ask, _ := openWithOrders(t, "2025-01-02T09:00:00Z", "2025-02-14T09:00:00Z")
-	for window, want := range map[string]bool{"all": true, "1d": true, "day": true, "month": false} {
+	for _, window := range []string{"all", "1d", "day", "month"} {
 		a := ask("orders?from=2025-02-01&to=2025-03-01&compare=previous&window=" + window)
-		if strings.Contains(fmt.Sprint(a.Warnings), "by the length of the range") != want {
-			t.Errorf("window %s has the warnings %q", window, a.Warnings)
+		if a.Compared == nil || a.Compared.From.Format(time.DateOnly) != "2025-01-01" {
+			t.Errorf("window %s is compared with %+v", window, a.Compared)
 		}
 	}
 }

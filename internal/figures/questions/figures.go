@@ -24,9 +24,6 @@ func (s *Routes) queryFigure(ctx context.Context, in *metricInput) (*metricOutpu
 		return nil, err
 	}
 	req := figures.Request{Name: in.Name, Source: in.Source, Params: in.params(), Where: where}
-	if s.Facts == nil {
-		req.Source = cmp.Or(req.Source, figures.Stream)
-	}
 	if in.Normal && s.Ranges != nil {
 		req.Annotate = func(q *query.Query, params url.Values, a *query.Answer) (*query.Answer, error) {
 			return s.Ranges.Annotate(s.metrics(ctx), q, params, a, s.Now())
@@ -51,7 +48,7 @@ func (s *Routes) figureSources(ctx context.Context, req figures.Request) (figure
 	var reader *Reader
 	src := figures.Sources{Catalogue: s.Catalogue, Progress: s.Metrics.Progress(), Now: s.Now(),
 		FirstOrder:   sync.OnceValues(func() (*time.Time, error) { return s.firstOrders(s.metrics(ctx)) }),
-		AwaitsOrders: s.awaitsOrders(), Unchecked: s.unchecked()}
+		AwaitsOrders: s.awaitsOrders(), Unchecked: s.unchecked(), LacksFacts: s.Facts == nil}
 	src.Stream = func(q *query.Query) (*query.Answer, error) { return s.runStream(ctx, q, src.Progress) }
 	src.Facts = sync.OnceValues(func() (_ *figures.Reader, err error) {
 		if reader, err = s.Open(ctx); err != nil {

@@ -34,6 +34,8 @@ type Sources struct {
 	FirstOrder func() (*time.Time, error)
 	// Facts is called only if the facts are needed, because opening them can wait.
 	Facts func() (*Reader, error)
+	// LacksFacts is set if the server has no store of facts. The stream then answers requests that name no source.
+	LacksFacts bool
 	// AwaitsOrders is set while imported events wait for orders that the files didn't have.
 	AwaitsOrders bool
 	Unchecked    Unchecked
@@ -140,6 +142,9 @@ func (s Sources) Answer(ctx context.Context, req Request) (*query.Answer, error)
 	}
 	if w := q.stored; req.Source == "" && w.Name != "" && w.Fixed() && w.Name != "1d" && req.Params.Get("from") == "" {
 		q.period.From = max(0, int64(window.Floor(s.Progress.Watermark.Add(-w.Retention), w.Advance)))
+	}
+	if s.LacksFacts {
+		q.Source = cmp.Or(q.Source, Stream)
 	}
 	a, err := q.answer(ctx)
 	if err == nil {
