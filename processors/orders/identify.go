@@ -170,7 +170,8 @@ func isOtherStoresEvent(o *table.Order, e *table.Entry, ev *event.Event) bool {
 // snapshots and imports don't count, because they can name one payment differently.
 func isOtherSendersEvent(e *table.Entry, ev *event.Event) bool {
 	isCopy := ev.SnapshotAt != 0 || e.SnapshotAtMs != 0 || ev.ImportedAt != 0 || e.Imported || e.Moved
-	return !isCopy && differ(e.Reference, cmp.Or(ev.PaymentID, ev.ShipmentID))
+	isReplaced := wasArchived(e) || table.IsStandIn(e.Reference)
+	return !isCopy && !isReplaced && differ(e.Reference, cmp.Or(ev.PaymentID, ev.ShipmentID))
 }
 
 // partsDiffer reports whether two captures or refunds have different ids of their own.
