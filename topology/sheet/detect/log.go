@@ -144,7 +144,9 @@ func (t *table) kindOfRecord(l *log, value string, isOfPayments bool) string {
 	meant, stream := infer.EventType(value)
 	w, rows := wordsOf(value), l.rows[value]
 	hasOrder := func(row []string) bool { return t.fields["order_id"].of(row) != "" }
-	switch isMoney := isOfPayments || l.isNamed && stream == "payment" && (t.hasAmounts() || t.money.refunded != nil); {
+	// Without any amounts, a payment is only a step of the order that the log has placed.
+	isStep := !t.hasAmounts() && t.money.refunded == nil && l.types.says("order checkout purchase")
+	switch isMoney := isOfPayments || l.isNamed && stream == "payment" && !isStep; {
 	case isMoney && (meant == event.PaymentRefunded || w.has("refund refunds refunded")):
 		return join.Refunds
 	case isMoney && !w.has("dispute disputed chargeback"):
