@@ -50,7 +50,7 @@ func (s *Routes) compose(ctx context.Context, b board, m boardMail, p mail.Perio
 	if err := errors.Join(c.get(ctx, "/v1/facts", nil, &c.facts), c.get(ctx, "/v1/shop", nil, &c.shop)); err != nil {
 		return nil, err
 	}
-	known := figures.Now(s.Metrics.Progress()).Time()
+	known := s.Metrics.Progress().Now().Time()
 	if end := figures.ImportEnd(s.Metrics.Progress()); end != 0 {
 		known = time.UnixMilli(end)
 	}

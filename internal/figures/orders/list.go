@@ -345,7 +345,7 @@ func (s *Routes) setMetricRange(q *orderlist.Query, in *orderListInput) error {
 	}
 	plan, _ := total.Plan(s.Metrics.Progress(), s.Now()) // orders may be kept longer than the windows that it needs
 	if plan.IsRounded() && s.Questions.Facts != nil {    // the facts answer for exactly that range
-		return s.setCreationRange(q, in, figures.Now(s.Metrics.Progress()))
+		return s.setCreationRange(q, in, s.Metrics.Progress().Now())
 	}
 	step := max(q.Metric.Windows[0].Advance, time.Second)
 	if in.From != "" {

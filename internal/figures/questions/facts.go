@@ -103,7 +103,7 @@ func (s *Routes) Open(ctx context.Context) (*Reader, error) {
 // reached the end of the import, which is rounded up to the hour.
 func (s *Routes) awaitsOrders() bool {
 	p := s.Metrics.Progress()
-	return figures.Now(p) != p.Watermark && s.WaitingEvents != nil && s.WaitingEvents() > 0
+	return p.Now() != p.Watermark && s.WaitingEvents != nil && s.WaitingEvents() > 0
 }
 
 func (s *Routes) unchecked() figures.Unchecked {
@@ -136,7 +136,7 @@ func (s *Routes) ParseFilter(ctx context.Context, in FactFilter) (q facts.Query,
 	if q.Zone, err = query.ParseZone(cmp.Or(in.Zone, s.Catalogue.CurrentShop().Location().String())); err != nil {
 		return q, route.WrongField("query.tz", err.Error(), nil)
 	}
-	q.Period, err = figures.ParsePeriod(in.From, in.To, q.Zone, figures.Now(s.Metrics.Progress()), s.Now())
+	q.Period, err = figures.ParsePeriod(in.From, in.To, q.Zone, s.Metrics.Progress().Now(), s.Now())
 	if err != nil {
 		return q, s.Problem(err)
 	}

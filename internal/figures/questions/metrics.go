@@ -336,7 +336,7 @@ func (s *Routes) chooseRange(src query.Metrics, out *Overview, progress query.Pr
 			return nil
 		}
 		from := "now-" + strconv.Itoa(int(r.length/time.Second)) + "s"
-		if end := figures.Now(progress); end != progress.Watermark { // pages already count back from the import's end
+		if end := progress.Now(); end != progress.Watermark { // pages already count back from the import's end
 			from = end.Time().Add(-r.length).UTC().Truncate(min(r.length, 24*time.Hour)).Format(time.RFC3339)
 		}
 		counts, err := s.ordersBy(src, "", from)

@@ -88,7 +88,7 @@ func (s *Routes) earlierPeriod(in *whyInput, q facts.Query, extent facts.Extent)
 		newest := max(figures.Newest(progress, now), min(extent.Last, now.UnixMilli()))
 		return figures.Earlier(in.Compare, q.Period, newest, q.Zone), nil
 	}
-	p, err := figures.ParsePeriod(in.BeforeFrom, in.BeforeTo, q.Zone, figures.Now(progress), now)
+	p, err := figures.ParsePeriod(in.BeforeFrom, in.BeforeTo, q.Zone, progress.Now(), now)
 	if err != nil || in.BeforeFrom == "" || in.BeforeTo == "" {
 		return p, route.WrongField("query.before_from",
 			"before_from and before_to must be a range, written like from and to", nil)

@@ -97,7 +97,7 @@ func (s Sources) parse(req Request) (*question, error) {
 	if q.zone, err = query.ParseZone(get("tz")); err != nil {
 		return nil, invalid("tz", "%s", err)
 	}
-	if q.period, err = ParsePeriod(get("from"), get("to"), q.zone, Now(s.Progress), s.Now); err != nil {
+	if q.period, err = ParsePeriod(get("from"), get("to"), q.zone, s.Progress.Now(), s.Now); err != nil {
 		return nil, err
 	}
 	from, _ := query.ParseBound("from", get("from"))

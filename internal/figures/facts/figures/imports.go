@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"weir/internal/figures/facts"
-	"weir/topology/event"
 	"weir/views/query"
 )
 
@@ -49,9 +48,6 @@ func ImportEnd(p query.Progress) int64 {
 	}
 	return p.Imports.GetImportedToMs()
 }
-
-// Now returns the event time that relative ranges count back from, or 0 if there is none.
-func Now(p query.Progress) event.UnixMilli { return p.Now() }
 
 // Newest returns the time up to which the shop's data reaches. For a shop that has only imported files, that is the end
 // of its imports, wherever the watermark is.

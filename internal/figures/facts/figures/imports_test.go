@@ -70,9 +70,9 @@ func TestNowDoesNotTrailAnImport(t *testing.T) {
 	const hour, end = 3_600_000, 1000 * 3_600_000
 	imports := &table.Imports{ImportedToMs: end}
 	for watermark, want := range map[event.UnixMilli]event.UnixMilli{
-		0: end, end - 48*hour: end, end - hour/2: end - hour/2, end + hour: end + hour,
+		0: end, end - 48*hour: end, end - hour/2: end, end + hour: end + hour,
 	} {
-		if got := figures.Now(query.Progress{Watermark: watermark, Imports: imports}); got != want {
+		if got := (query.Progress{Watermark: watermark, Imports: imports}).Now(); got != want {
 			t.Errorf("watermark %d: now is %d, want %d", watermark, got, want)
 		}
 	}

@@ -59,7 +59,7 @@ func (s *streamed) run(params url.Values, prefer []query.Series) (*query.Query, 
 		}
 	}
 	// While the watermark trails an import, the facts are the surer source for a range that counts back from its end.
-	s.inexact = s.inexact || len(a.Warnings) > 0 || s.moves && Now(s.Progress) != s.Progress.Watermark
+	s.inexact = s.inexact || len(a.Warnings) > 0 || s.moves && s.Progress.Now() != s.Progress.Watermark
 	if text := s.Progress.Delay(s.Now); text != "" {
 		a.Warnings = append(a.Warnings, text)
 	}
