@@ -47,6 +47,7 @@ func TestNoChangeSucceedsWithAStaleIfMatch(t *testing.T) {
 		case !op.takes("If-Match"):
 			path := regexp.MustCompile(`\{\w+\}`).ReplaceAllString(op.path, "unknown")
 			up.wantGuarded(http.StatusUnprocessableEntity, `"header.If-Match"`, op.method, path, "", `"999999"`)
+		case strings.HasSuffix(op.ID, "acknowledge-incident"): // own_monitors_test.go has the incident for these
 		case isWhole || op.ID == "delete-board":
 			later = append(later, check)
 		default:

@@ -78,6 +78,10 @@ func TestAnAcknowledgedIncidentAboutWeirOutlivesThePublisher(t *testing.T) {
 	command("incidents", "acknowledge", in.ID, "--server", second.api, "--author", "ann",
 		"--note", "asking "+forgettable+"\x1b[2J")
 	first.awaitText(path, "asking "+forgettable)
+	for method, body := range map[string]string{http.MethodPut: `{"note":"Mine"}`, http.MethodDelete: ""} {
+		first.wantGuarded(http.StatusPreconditionFailed, "", method, path+"/acknowledgement", body, `"999999"`)
+		first.wantGuarded(http.StatusUnprocessableEntity, "invalid ETag", method, path+"/acknowledgement", body, `""`)
+	}
 
 	first.stop()
 	second.says("publishes incidents")

@@ -39,7 +39,7 @@ sources:
 }
 
 func TestReplaySaysWhatIsWrongWithAFile(t *testing.T) {
-	order := `{"id":"e1","type":"order.created","time":"2026-01-01T00:00:00Z","order_id":"o1","currency":"EUR","amount":9,"customerId":"c"}`
+	order := `{"id":"e1","type":"order.created","time":"2026-01-01T00:00:00Z","order_id":"o1","currency":"EUR","worth":9,"customerId":"c"}`
 	for name, c := range map[string]struct {
 		file string
 		code int
@@ -47,11 +47,12 @@ func TestReplaySaysWhatIsWrongWithAFile(t *testing.T) {
 	}{
 		"a shop's export": {"Name,Created at,Total\n#1,2026-01-01T00:00:00Z,9\n", 1,
 			[]string{"some have no type", "unused fields: Created at, Name"}},
-		"other names": {order, 0, []string{"1 of 1 orders have no total", "no order has a customer_id", "amount, customerId"}},
-		"no events":   {"date: today\n" + payment1 + "\nname: x", exitFailed, []string{"would send 1 event (", "refused 2 lines", "2 of 3 lines were refused"}},
-		"empty":       {"\n", 0, []string{"events.json is empty"}},
-		"archive":     {"PK\x03\x04", exitFailed, []string{"zip archive is damaged or cut off", "nothing was sent"}},
-		"old":         {strings.Replace(payment1, "2026", "2016", 1), 0, []string{"found 1 event older than 180 days"}},
+		"other names":      {order, 0, []string{"1 of 1 orders have no total", "no order has a customer_id", "customerId, worth"}},
+		"a misnamed total": {strings.Replace(order, "worth", "amount", 1), exitFailed, []string{`it has "amount"`}},
+		"no events":        {"date: today\n" + payment1 + "\nname: x", exitFailed, []string{"would send 1 event (", "refused 2 lines", "2 of 3 lines were refused"}},
+		"empty":            {"\n", 0, []string{"events.json is empty"}},
+		"archive":          {"PK\x03\x04", exitFailed, []string{"zip archive is damaged or cut off", "nothing was sent"}},
+		"old":              {strings.Replace(payment1, "2026", "2016", 1), 0, []string{"found 1 event older than 180 days"}},
 	} {
 		code, out, errs := inProcess(t, "replay", "--dry-run", writeFile(t, "events.json", c.file))
 		for _, want := range c.want {

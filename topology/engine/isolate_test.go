@@ -291,11 +291,10 @@ func TestAFailingTimerKeepsItsRowAndRunsAfterTheFix(t *testing.T) {
 	tier.Virtual(t, func(t *testing.T) {
 		g := newFaultyGroup(t, ExactlyOnce)
 		g.logic.scans = true
-		now := time.Now()
 		later := func(key string) { // advances the watermark far enough to retry failed timers
-			now = now.Add(2 * timerRetry)
+			time.Sleep(2 * timerRetry) // in virtual time; no watermark passes the clock
 			r := g.record(key, "ok")
-			r.Timestamp = now
+			r.Timestamp = time.Now()
 			g.send(r)
 		}
 		g.send(g.record("due-deadline", "ok"), g.record("due-fine", "ok"), g.record("due-timer", "ok"), g.record("scan", "ok"))

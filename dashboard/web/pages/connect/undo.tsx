@@ -29,7 +29,7 @@ export const contentsOf = ({ orders, events, money }: api.ImportRecord) =>
     ...(money ?? []).map(m => `${KINDS[m.kind]} ${f.exact({ ...m, amount: m.in_files })}`),
   ].join(' · ')
 
-export function resultOf(undo: api.ImportUndo, replaced = 0) {
+export function resultOf(undo: api.ImportUndo, replaced?: number | null) {
   const { orders_removed, orders_remaining, orders_inexact, labels_removed } = undo
   return [
     `Removed ${plural(orders_removed, 'order')}.`,

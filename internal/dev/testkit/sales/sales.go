@@ -219,12 +219,12 @@ type Sums map[event.Type][2]int
 func (s Sums) Add(t event.Type, count, cents int) { s[t] = [2]int{s[t][0] + count, s[t][1] + cents} }
 
 // addSale adds a sale's expected events, without using weir's code. With Stripe, the order is derived from a successful
-// charge, so unpaid sales have no order.
+// charge, so unpaid sales have no order. Their declines count all the same.
 func (s Sums) addSale(name string, of *sale) {
 	if name != "stripe" || of.isPaid() {
 		s.Add(event.OrderCreated, 1, of.cents)
 	}
-	if of.fails() && (name != "stripe" || of.isPaid()) {
+	if of.fails() {
 		s.Add(event.PaymentFailed, 1, of.cents)
 	}
 	if of.isPaid() {
