@@ -1,5 +1,5 @@
 // Shows a few orders as weir reads them, so that the user can compare them with the shop's.
-import { zoneWord } from '../../format.js'
+import { day, zoneWord } from '../../format.js'
 import { h } from '../../html.js'
 import { Panel } from '../../parts.js'
 import { plural, sentence } from '../../say.js'
@@ -19,9 +19,9 @@ const moneyOf = (e: SampleEvent) => [e.total ?? e.amount, e.currency].filter(Boo
 
 const stepOf = (e: SampleEvent) => [e.type.replace(/[._]/g, ' '), e.amount && moneyOf(e)].filter(Boolean).join(' ')
 
-/** Returns a time as a zone's clocks show it, such as "2026-03-14 09:00". Swedish is written in that way. */
+/** Returns a time as a zone's clocks show it. */
 const timeIn = (time: string, timeZone: string) =>
-  new Date(time).toLocaleString('sv-SE', { timeZone, dateStyle: 'short', timeStyle: 'short' })
+  day(Date.parse(time), true, { timeZone, hour: '2-digit', minute: '2-digit' })
 
 export function Samples({ of, zone = 'UTC' }: { of?: unknown[] | null; zone?: string }) {
   const orders = (of ?? []) as SampleEvent[][]
