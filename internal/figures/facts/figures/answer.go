@@ -196,11 +196,10 @@ func (q *question) answer(ctx context.Context) (*query.Answer, error) {
 }
 
 // insteadOf lets the facts answer what the stream has refused. If they refuse it too, a request that names no source
-// gets the reason that describes its metric, unless it is about fields, of which the facts have more.
+// gets the reason that describes its metric.
 func (q *question) insteadOf(ctx context.Context, refusal error) (*query.Answer, error) {
 	a, err := q.fromFacts(ctx)
-	first, _ := query.IsParam(refusal)
-	if _, isRefused := query.IsParam(err); isRefused && q.Source == "" && first.Param != "by" && first.Param != "where" {
+	if _, isRefused := query.IsParam(err); isRefused && q.Source == "" {
 		return nil, refusal
 	}
 	return a, err
