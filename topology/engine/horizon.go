@@ -170,7 +170,8 @@ func (tx *Tx) Ahead() (from, to event.UnixMilli) {
 			return 0, 0 // an idle partition doesn't hold back the next group's watermark
 		}
 	}
-	if to = input.reaches.Add(-tx.g.rt.cfg.Disorder); to <= from {
+	to = input.reaches.Add(-tx.g.rt.cfg.Disorder)
+	if to <= from {
 		return 0, 0
 	}
 	return from, to

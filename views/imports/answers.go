@@ -173,7 +173,8 @@ func (a *Answers) Check() (err error) {
 		if slices.Contains(a.Accept, pair[0]) && slices.Contains(a.Accept, pair[1]) {
 			return fmt.Errorf("--accept: pass either %s or %s, not both", pair[0], pair[1])
 		}
-		if kinds = append(kinds, pair[0]); !slices.Contains(kinds, pair[1]) {
+		kinds = append(kinds, pair[0])
+		if !slices.Contains(kinds, pair[1]) {
 			kinds = append(kinds, pair[1])
 		}
 	}

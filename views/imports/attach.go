@@ -59,7 +59,8 @@ func (l *lookout) findDoubles(ctx context.Context, r *rivals, past *past) error 
 			continue
 		}
 		f := fileOrderOf(&o)
-		if all = append(all, f); !r.isKnown[hashOf(f.id)] {
+		all = append(all, f)
+		if !r.isKnown[hashOf(f.id)] {
 			unknown, times = append(unknown, f), append(times, f.at)
 		}
 	}

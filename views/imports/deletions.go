@@ -158,7 +158,8 @@ func (o *importedOrder) addKeys(number string, row *table.Order) {
 		if !t.IsPayment() || e.Moved || t == event.PaymentFailed { // a shopper may retry a payment for another order
 			continue
 		}
-		if o.IsDisputed = o.IsDisputed || t == event.PaymentDisputed; e.Reference != "" {
+		o.IsDisputed = o.IsDisputed || t == event.PaymentDisputed
+		if e.Reference != "" {
 			add(&o.Payments, join.PaymentKey(e.Reference))
 		}
 		if t == event.PaymentCaptured && e.PartId != "" {

@@ -135,7 +135,8 @@ func (p *pairing) byKeys() (all []double) {
 						continue
 					}
 					isLikely, isCertain := d.judgeByKey(p.coverage)
-					if d.isCertain = isCertain; isLikely && isCertain == wantsCertain {
+					d.isCertain = isCertain
+					if isLikely && isCertain == wantsCertain {
 						all, takesMore = append(all, p.take(d)), d.replaces()
 					}
 				}

@@ -102,7 +102,8 @@ func (l *lookout) lookAtDays(ctx context.Context, r *rivals, past *past) error {
 		return nil
 	}
 	l.replace(r, past)
-	if l.plan.question = cmp.Or(l.plan.question, l.refundsQuestion()); l.plan.question != nil {
+	l.plan.question = cmp.Or(l.plan.question, l.refundsQuestion())
+	if l.plan.question != nil {
 		return nil
 	}
 	if err := l.rejoin(ctx, l.known); err != nil {

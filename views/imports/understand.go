@@ -227,7 +227,8 @@ func (u *Understanding) joinTables(ctx context.Context, inputs []join.Input, par
 	if err := u.join(ctx); err != nil {
 		return err
 	}
-	if u.subOrders, err = u.findSubOrders(ctx); slices.Contains(o.Accept, acceptSameSales) {
+	u.subOrders, err = u.findSubOrders(ctx)
+	if slices.Contains(o.Accept, acceptSameSales) {
 		u.joining.SubOrders = u.subOrders
 	}
 	if err == nil && o.To != nil {
@@ -245,7 +246,8 @@ func (u *Understanding) join(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if u.joined, joined = joined, u.joined; joined != nil {
+	u.joined, joined = joined, u.joined
+	if joined != nil {
 		return joined.Close()
 	}
 	return nil

@@ -77,7 +77,8 @@ func (c *conn) welcome() {
 // subscribe makes a subscription or tells why not.
 func (c *conn) subscribe(f *clientFrame) {
 	try := func() (hadMasks bool, err error) {
-		if hadMasks, err = c.trySubscribe(f, false); errors.Is(err, errInexact) {
+		hadMasks, err = c.trySubscribe(f, false)
+		if errors.Is(err, errInexact) {
 			return c.trySubscribe(f, true)
 		}
 		return hadMasks, err

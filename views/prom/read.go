@@ -154,7 +154,8 @@ func (in *scan) countDistinct(p *metric.Part, under bool) error {
 	for _, x := range in.out {
 		merged := map[event.UnixMilli]*table.Cell{}
 		for i, r := range x.list {
-			if x.list[i].cell = nil; r.cell == nil {
+			x.list[i].cell = nil
+			if r.cell == nil {
 				continue
 			} else if merged[r.start] == nil {
 				merged[r.start] = r.cell

@@ -245,7 +245,8 @@ func (q *Query) read(src Metrics, plan Plan, only []string, a *Answer) (series [
 	defer t.memory.Release()
 	a.Meta.Skipped += t.skipped
 	a.Unsplit, a.Begins = a.Unsplit || t.unsplit, max(a.Begins, q.begins(t.plan))
-	if a.IsRounded = a.IsRounded || plan.isRounded; t.isLimited {
+	a.IsRounded = a.IsRounded || plan.isRounded
+	if t.isLimited {
 		a.Meta.Limit()
 	}
 	if q.converts {

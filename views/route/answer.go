@@ -118,7 +118,8 @@ func (s *Server) noteAnswer(ctx huma.Context, status string, v any) (any, error)
 			if m, ok := f.Interface().(query.Meta); ok {
 				asked := ctx.URL()
 				m.Warning, m.Loading = cmp.Or(s.doubt(m, asked.Query()), m.Warning), a.isLoading(m)
-				if m.Partial = m.Partial || m.Loading; m != f.Interface() {
+				m.Partial = m.Partial || m.Loading
+				if m != f.Interface() {
 					body = withMeta(body, m)
 					encoded = body.Addr().Interface()
 				}

@@ -163,7 +163,8 @@ func factColumns(schema *facts.Schema, q *facts.Query, result *facts.Result) (co
 
 func factRow(q *facts.Query, result *facts.Result, g facts.Group) FactRow {
 	row := FactRow{Labels: make(map[string]string, len(g.Labels)), Values: make(map[string]any, len(g.Values))}
-	if row.Estimate = result.Approximate; q.Window != "" {
+	row.Estimate = result.Approximate
+	if q.Window != "" {
 		row.Start = new(time.UnixMilli(g.Start).In(q.Zone))
 	}
 	for i, name := range result.By {

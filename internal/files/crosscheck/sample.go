@@ -58,7 +58,8 @@ func newTable(from Table, set *Tables) *table {
 		})
 	}
 	read := t.m.Reads(from.Header)
-	if t.isLog = t.m.IsLog(); t.isLog {
+	t.isLog = t.m.IsLog()
+	if t.isLog {
 		t.m.Columns = maps.Clone(t.m.Columns)
 		t.m.Columns["created_at"] = cmp.Or(t.m.Columns["created_at"], t.m.Columns["time"])
 	}
@@ -130,7 +131,8 @@ func (t *table) sample(ctx context.Context, budget int) error {
 	}
 	t.Sample, t.rows, t.total = s, s.Rows, s.Total
 	t.scale = float64(t.total) / float64(max(1, len(t.rows)))
-	if t.orders = t.groups(s.Order); t.isLog {
+	t.orders = t.groups(s.Order)
+	if t.isLog {
 		t.keepOneRecord()
 	}
 	return nil

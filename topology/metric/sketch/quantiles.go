@@ -304,7 +304,8 @@ func (b *bins) valueAt(quantile float64) float64 {
 	}
 	left := Rank(quantile, int(total))
 	for _, x := range slices.Backward(b.negative) {
-		if left -= int(x.count); left < 0 {
+		left -= int(x.count)
+		if left < 0 {
 			return -binOf.Value(x.index)
 		}
 	}

@@ -33,7 +33,8 @@ var laterWords = vocabulary.List("later placing")
 // findLog recognizes a log. If its records have no order id or no time, it marks the table as events.
 func (t *table) findLog() {
 	l := &log{types: t.eventNames()}
-	if l.isNamed = l.types != nil; !l.isNamed {
+	l.isNamed = l.types != nil
+	if !l.isNamed {
 		l.types = t.changingStatus()
 	}
 	if l.types == nil {
@@ -41,7 +42,8 @@ func (t *table) findLog() {
 	}
 	id := t.fields["order_id"]
 	hasID := id != nil && id.name != sheet.RecordID && (t.isGiven("order_id") || id.idScore() >= 0.6 || len(t.orders) > 0)
-	if l.at = t.recordTime(); l.at == nil || !hasID || t.isOfParcels(l.types) {
+	l.at = t.recordTime()
+	if l.at == nil || !hasID || t.isOfParcels(l.types) {
 		t.IsEvents = true
 		return
 	}

@@ -135,7 +135,8 @@ func (t *table) sortAdjustment(types *rowTypes, value string) {
 		types.others = append(types.others, value)
 		return
 	}
-	if types.refunds = append(types.refunds, value); !slices.Contains(t.accepted, join.Refunds) {
+	types.refunds = append(types.refunds, value)
+	if !slices.Contains(t.accepted, join.Refunds) {
 		t.ask("accept", fmt.Sprintf("Rows of %s whose %s is %s take %.2f off its orders. Did that money go back to "+
 			"customers?", t.Table.Name, types.name, quote(value), sum), []string{join.Refunds, notRefunds})
 	}

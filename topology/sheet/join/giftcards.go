@@ -51,7 +51,8 @@ func (g *giftCards) see(r *row) {
 	}
 	name, list := r.text("items.name", "items.product_id", "items.category"), &g.byName
 	if !g.fits(name) && !g.fits(r.text("items.category")) {
-		if list = &g.byTraits; !hasTraits {
+		list = &g.byTraits
+		if !hasTraits {
 			return
 		}
 	}

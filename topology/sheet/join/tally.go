@@ -81,7 +81,7 @@ type Order struct {
 	Types    uint64          // of its events, one bit each
 	Payment  Payment         // its first capture or refund that has no id of its own, if there is one
 
-	// These tell whether weir has the same sale under another id, and what else it may have for it.
+	// These are for finding the same sale under another id among weir's orders, and its other payments.
 	Keys             []uint64 // its numbers and the ids of its payments; see NumberKey and PaymentKey
 	HasInstallments  bool     // other files may have further captures or refunds
 	HasRefundedSoFar bool     // the tables say how much was refunded until they were exported

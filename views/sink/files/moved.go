@@ -30,7 +30,8 @@ func formerTimes(row *table.Order) (all []int64) {
 	}
 	isStandalone := false
 	for _, e := range slices.Backward(row.Entries) {
-		if isStandalone = isStandalone || e.Standalone; isStandalone && event.Type(e.Type) != event.OrderCreated {
+		isStandalone = isStandalone || e.Standalone
+		if isStandalone && event.Type(e.Type) != event.OrderCreated {
 			all = append(all, e.AtMs)
 		}
 	}

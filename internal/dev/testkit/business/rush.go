@@ -49,7 +49,8 @@ func NewRush(seed uint64, now time.Time) *Rush {
 		e := rushEvent{order: fmt.Sprint("o", len(r.events)), region: Regions[customer%5/4],
 			customer: fmt.Sprint("c", customer), orderedAt: at.Add(shop), cents: 200 + 2*rng.Int64N(9000)}
 		add := func(kind string, after, skew time.Duration) {
-			if e.kind, e.at = kind, at.Add(after+skew); !at.Add(after).After(now) {
+			e.kind, e.at = kind, at.Add(after+skew)
+			if !at.Add(after).After(now) {
 				r.events = append(r.events, e)
 			}
 		}
@@ -66,7 +67,8 @@ func NewRush(seed uint64, now time.Time) *Rush {
 		}
 		add("payment.captured", 2*pace, provider)
 		add("shipment.dispatched", 11*time.Minute+within(20*time.Minute), carrier)
-		if e.cents /= 2; rng.IntN(8) == 0 {
+		e.cents /= 2
+		if rng.IntN(8) == 0 {
 			add("payment.refunded", 12*time.Minute+within(20*time.Minute), provider)
 		}
 	}
@@ -96,7 +98,8 @@ func (r *Rush) Batches() (batches [][][]byte) {
 		}
 		line := fmt.Appendf(nil, `{"id":"e%d","type":%q,"order_id":%q,"time":%d,%s}`,
 			i, e.kind, e.order, e.at.UnixMilli(), fields)
-		if lines = append(lines, line); r.rng.IntN(20) == 0 {
+		lines = append(lines, line)
+		if r.rng.IntN(20) == 0 {
 			lines = append(lines, line)
 		}
 	}

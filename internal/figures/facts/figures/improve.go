@@ -43,7 +43,8 @@ func (q *question) improve(ctx context.Context, estimate *query.Answer) *query.A
 	if err == nil && loss.Until == 0 {
 		exact, err = q.fromFacts(ctx)
 	}
-	if q.factsFailed = err != nil; q.factsFailed {
+	q.factsFailed = err != nil
+	if q.factsFailed {
 		return nil
 	}
 	return exact
