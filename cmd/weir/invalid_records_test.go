@@ -55,8 +55,8 @@ func TestInvalidRecordsInOwnTopicsDontStopProcessing(t *testing.T) {
 	if got := up.answer("orders", "")[""]; got.count != 60 {
 		t.Errorf("counted %d orders, want 60", got.count)
 	}
-	if got := up.answer("revenue", "")[""]; got.count != 1 { // only a2's payment, since a1's row was lost
-		t.Errorf("counted %d payments, want 1", got.count)
+	if got := up.answer("revenue", "")[""]; got.count != 2 { // a1's row was lost, so its payment counts without it
+		t.Errorf("counted %d payments, want 2", got.count)
 	}
 	if !strings.Contains(up.log.String(), "corrupt row moved to dead letters") {
 		t.Errorf("the log does not name the corrupt row:\n%s", up.log.String())

@@ -24,7 +24,7 @@ func (l *life) sendLabelledHistory(string) {
 			amount += 600
 		}
 		add("order.created", 0, fmt.Sprintf(`, "customer_id":"past-%d", "currency":"EUR", "total":"%d.00"`, n, amount))
-		l.shop.books[entry{"orders", at.UTC().Format(time.DateOnly), "EUR"}]++ // checkBooks reads UTC days
+		l.shop.books[entry{"orders", l.shop.dayOf(at), "EUR"}]++
 		add("payment.attempted", time.Second, fmt.Sprintf(`, "currency":"EUR", "amount":"%d.00"`, amount))
 		if isFraud {
 			add("order.labelled_fraud", 24*time.Hour, "")
