@@ -128,7 +128,7 @@ func TestAnErasureRenamesOrdersWhoseIDNamesTheCustomer(t *testing.T) {
 
 	// If the old ids come back, the next erasure keeps those orders beside the renamed ones.
 	s.accepted(http.MethodPost, "/v1/events", fmt.Sprintf(`{"id":"again","type":"order.created","order_id":"%s/%s",`+
-		`"time":%d,"currency":"EUR","amount":"9.00","customer_id":%[2]q}`, placed(3), customer,
+		`"time":%d,"currency":"EUR","total":"9.00","customer_id":%[2]q}`, placed(3), customer,
 		s.today.AddDate(0, 0, -3).UnixMilli()))
 	s.archive(placed(300)+"/"+customer, s.today.AddDate(0, 0, -300))
 	s.keptUp()
