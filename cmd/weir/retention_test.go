@@ -61,7 +61,7 @@ func TestRedeliveryAfterRaisedRetentionCountsOnce(t *testing.T) {
 			created += p.Count
 		}
 	}
-	if created != 2 || status.Counters[orders.CounterExpired] != 1 {
+	if created != 2 || status.Counters[orders.CounterDuplicates] != 1 { // the archived order has the event
 		t.Errorf("%d orders counted, want 2; counters %v", created, status.Counters)
 	}
 	up.stop()

@@ -419,7 +419,10 @@ func replayed(t *testing.T, config, kafka string, files ...string) int64 {
 func (r *running) answer(metric, rangeOf string, by ...string) map[string]total {
 	r.t.Helper()
 	var a query.Answer
-	r.must(fmt.Sprintf("/v1/metrics/%s?source=stream&window=all%s&by=%s", metric, rangeOf, strings.Join(by, ",")), &a)
+	if !strings.Contains(rangeOf, "source=") {
+		rangeOf += "&source=stream"
+	}
+	r.must(fmt.Sprintf("/v1/metrics/%s?window=all%s&by=%s", metric, rangeOf, strings.Join(by, ",")), &a)
 	out := map[string]total{}
 	for _, s := range a.Series {
 		if len(s.Points) != 1 {

@@ -17,25 +17,25 @@ import (
 
 // steps maps the first words of a scenario's line to a function, which gets the rest of the line.
 var steps = map[string]func(l *life, rest string){
-	"it is":                    (*life).begin,
-	"the shop has sold since":  (*life).addHistory,
-	"business as usual until":  func(l *life, end string) { l.sellUntil(l.next(end)) },
-	"the checkout fails until": (*life).failUntil,
-	"a card tester attacks":    (*life).attack,
-	"an analyst blocks card":   (*life).block,
-	"an analyst unblocks card": (*life).unblock,
-	"weir starts":              (*life).start,
-	"weir stops":               func(l *life, _ string) { l.weir.stop() },
-	"weir restarts":            (*life).start,
-	"weir is backed up":        (*life).backUp,
-	"the backup is restored":   (*life).restore,
-	"the backup gets a trial":  (*life).tryBackup,
-	"event time gets ahead by": (*life).getAhead,
-	"each task panics":         (*life).panicEachTask,
-	"each part breaks":         (*life).breakEachPart,
-	"a wall screen is open":    (*life).openWall,
-	"days pass:":               (*life).skipDays,
-	"weir is quiet":            (*life).expectQuiet,
+	"it is":                      (*life).begin,
+	"the shop has sold since":    (*life).addHistory,
+	"business as usual until":    func(l *life, end string) { l.sellUntil(l.next(end)) },
+	"the checkout fails until":   (*life).failUntil,
+	"a card tester attacks":      (*life).attack,
+	"an analyst blocks card":     (*life).block,
+	"an analyst unblocks card":   (*life).unblock,
+	"weir starts":                (*life).start,
+	"weir stops":                 func(l *life, _ string) { l.weir.stop() },
+	"weir restarts":              (*life).start,
+	"weir is backed up":          (*life).backUp,
+	"the backup is restored":     (*life).restore,
+	"the backup gets a trial":    (*life).tryBackup,
+	"an event is dated ahead by": (*life).sendAhead,
+	"each task panics":           (*life).panicEachTask,
+	"each part breaks":           (*life).breakEachPart,
+	"a wall screen is open":      (*life).openWall,
+	"days pass:":                 (*life).skipDays,
+	"weir is quiet":              (*life).expectQuiet,
 
 	"the shop takes holds by webhook": (*life).takeHolds,
 	"order":                           (*life).checkOut,
@@ -261,8 +261,8 @@ func (l *life) restore(string) {
 	l.start("")
 }
 
-// getAhead leaves weir stopped, with a stored event time that is ahead of the clock.
-func (l *life) getAhead(by string) {
+// sendAhead checks that an event from the future doesn't take event time past the clock. It leaves weir stopped.
+func (l *life) sendAhead(by string) {
 	lead, err := time.ParseDuration(by)
 	must(l.T, err)
 	l.weir.stop()
@@ -271,8 +271,8 @@ func (l *life) getAhead(by string) {
 		"payment_id":"early", "amount":"1.00", "currency":"EUR", "time":%d}`, time.Now().Add(lead).UnixMilli()))
 	time.Sleep(5 * time.Minute)
 	for _, g := range l.status().Groups {
-		if g.Watermark != nil && time.Until(*g.Watermark) < lead/2 {
-			l.Errorf("the event time of %s didn't get ahead", g.Name)
+		if g.Watermark != nil && time.Until(*g.Watermark) > 0 {
+			l.Errorf("the event time of %s got ahead", g.Name)
 		}
 	}
 	l.weir.stop()
