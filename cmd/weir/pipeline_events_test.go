@@ -302,7 +302,7 @@ func (s *tailedShop) checkLookup() {
 		"o-1":         "orders o-1",
 		"ann-77":      "entities customer:ann-77, alerts customer:ann-77",
 		"203.0.113.7": "entities ip:203.0.113.7",
-		"pay-1":       "aliases payment_id:pay-1",
+		"pay-1":       "orders o-1, aliases payment_id:pay-1",
 	} {
 		var got []string
 		for _, row := range s.lookUp(s.analyst, "", text).Rows {
