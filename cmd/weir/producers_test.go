@@ -229,6 +229,7 @@ func TestAnotherPartitionerIsReported(t *testing.T) {
 	order := fmt.Appendf(nil, `{"id":"a","type":"order.created","time":"2026-01-01T12:00:00Z","order_id":%q,"currency":"EUR","total":"5.00"}`, id)
 	payment := fmt.Appendf(nil, `{"id":"b","type":"payment.captured","time":"2026-01-01T12:00:01Z","order_id":%q,"currency":"EUR","amount":"5.00"}`, id)
 	produceTo(t, up.kafka, topology.Orders, [][]byte{order}, byMurmur2(upPartitions))
+	sheetOf(t, append(slices.Clone(lines), order), time.Time{}).agrees(t, up, "")
 	produceTo(t, up.kafka, topology.Payments, [][]byte{payment}, byCRC32(upPartitions))
 	status = up.settled(int64(len(lines)) + 2)
 	if status.Orphans != 1 || status.Misplaced != misplaced+1 {
@@ -244,7 +245,9 @@ func TestAnotherPartitionerIsReported(t *testing.T) {
 	if o.Status != "created" || o.Partition != byMurmur2(upPartitions)(id) || len(o.Timeline) != 1 {
 		t.Errorf("the order is %s in partition %d with %d events; want the row that knows it", o.Status, o.Partition, len(o.Timeline))
 	}
-	sheetOf(t, append(slices.Clone(lines), order), time.Time{}).agrees(t, up, "") // without the payment
+	if got := up.answer("revenue", "", "region", "currency")["(none)|EUR"]; got.count != 1 {
+		t.Errorf("the payment that missed its order counts as %+v, want once without the order's labels", got)
+	}
 
 	// Somebody creates the topic later. Stored orders stay where they are, and still get their events.
 	process.stop()

@@ -121,7 +121,7 @@ func TestRebuildMetrics(t *testing.T) {
 	// Until the orders group has recounted its rows, answers must not look complete.
 	alone := start(t, "metrics", o.config, "process", "--groups", "metrics", "--instance", "b", "--data", t.TempDir())
 	o.awaitRebuilt(topology.GroupMetrics, "still being recounted")
-	o.serve.awaitAnswer("", "/v1/metrics/orders?window=all", `"partial":true`)
+	o.serve.awaitAnswer("", "/v1/metrics/orders?window=all&source=stream", `"partial":true`)
 	o.start()
 	meta := o.serve.awaitCount("orders", 15)
 	if meta.RebuiltAt == nil || meta.Since == nil || time.Since(*meta.Since) < 179*24*time.Hour {
@@ -132,7 +132,7 @@ func TestRebuildMetrics(t *testing.T) {
 	o.deleteTables(topology.GroupMetrics) // this time, the topic has the deltas of a recount
 	o.start()
 	o.serve.wait("the second rebuild", func() bool {
-		_, body := o.serve.get("/v1/metrics/orders?window=all", nil)
+		_, body := o.serve.get("/v1/metrics/orders?window=all&source=stream", nil)
 		return strings.Contains(body, "rebuilt_at") && !strings.Contains(body, meta.RebuiltAt.Format(time.RFC3339Nano))
 	})
 	o.process.kill()

@@ -43,16 +43,13 @@ func (s *setUp) checkBusiness(books business.Books) {
 	s.Logf("compared %d sums, after %d webhooks and %d checks of past days", len(books), s.sent, s.kept)
 }
 
-// checkArchive lets all orders expire, and checks the business again. The archive has no customers, so none may be
-// returning.
+// checkArchive lets all orders expire, and checks the business again.
 func (s *setUp) checkArchive() {
 	s.Log("200 days pass")
 	s.passTimeUntil(s.End.AddDate(0, 0, 200))
 	s.decline()
 	time.Sleep(margin)
-	books := s.Books()
-	maps.DeleteFunc(books, func(e business.Entry, _ int64) bool { return e.Figure == "returning_customers" })
-	s.checkBusiness(books)
+	s.checkBusiness(s.Books())
 }
 
 func (s *setUp) disagreements() (problems []string) {
