@@ -203,7 +203,8 @@ func (s *setUp) takeStep(step business.Step) {
 		p.API.(*providertest.Shopify).Grant("read_all_orders")
 	case business.Import:
 		store := strings.TrimSuffix(s.connection(p).Prefix, ":")
-		s.upload(s.Exports(step.Source, time.Now()), fmt.Sprintf(`{"store":%q,"accept":["gift-cards"]}`, store))
+		// With "add", weir sends the payments that no id in the files joins. Its connections must then match them.
+		s.upload(s.Exports(step.Source, time.Now()), fmt.Sprintf(`{"store":%q,"accept":["gift-cards","add"]}`, store))
 	case business.Restart:
 		s.weir.stop()
 		s.weir.start()
