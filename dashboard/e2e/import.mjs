@@ -247,7 +247,7 @@ export function importing(at) {
     await shows(page, 'the outlook', counts, 'New3Unchanged0Changed0Conflicting0')
     await shows(page, 'the guess', text('.connect-headline'), /will remember them for files with this header/)
 
-    await shows(page, 'a sample', panel('samples'), /A-12019-03-01 00:0024\.50 EUR2 lines/)
+    await shows(page, 'a sample', panel('samples'), /A-11 Mar 2019, 00:0024\.50 EUR2 lines/)
     await page.click('[aria-disabled=false]:text("Yes, count them as sales")')
     await shows(page, 'the months', panel('outlook'), /March 20192€70\.00April 20191€30\.00/)
 
