@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"unicode"
 
@@ -106,6 +107,8 @@ type trialReport struct {
 	file string // the current file
 	read int    // records read from it
 	err  error  // first write error
+
+	explained []string // the omitted fields whose reason has been printed
 }
 
 // add prints the outcome of one record. isFirst marks the first refusal of its kind, which is always shown.
@@ -122,6 +125,7 @@ func (t *trialReport) add(file string, r *connect.Placed, isFirst bool) {
 		} else if show {
 			t.printEvent(r)
 		}
+		t.explainOmitted(r, show && t.events == nil)
 	case errors.Is(r.Cause, event.ErrIgnored):
 		if show {
 			t.print(r, "ignored one event", [][2]string{{"reason", r.Cause.Error()}})
@@ -129,6 +133,19 @@ func (t *trialReport) add(file string, r *connect.Placed, isFirst bool) {
 	case isFirst || show:
 		reason, detail, fix := ingest.Explain(r.Cause)
 		t.print(r, "refused", [][2]string{{"reason", string(reason) + ": " + detail}, {"fix", fix}})
+	}
+}
+
+// explainOmitted says once for each field why it was left out. A record that is shown already has the reasons.
+func (t *trialReport) explainOmitted(r *connect.Placed, isShown bool) {
+	for _, m := range r.Event.Omitted {
+		if slices.Contains(t.explained, m.Field) {
+			continue
+		}
+		t.explained = append(t.explained, m.Field)
+		if !isShown {
+			t.print(r, "accepted without "+m.Field, [][2]string{{"reason", m.Detail}})
+		}
 	}
 }
 
