@@ -63,7 +63,7 @@ func lastDeletionOf(row *table.Order) *LastDeletion {
 // importedRequest selects orders that only imports have reported, or all orders of a period.
 type importedRequest struct {
 	Days       period   `json:"days"`
-	Around     *period  `json:"around,omitempty" doc:"list all orders of this period instead, also live ones"`
+	Around     *period  `json:"around,omitzero" required:"false" doc:"list all orders of this period instead, also live ones"`
 	Store      string   `json:"store,omitempty" maxLength:"64"`
 	OnlyMadeUp bool     `json:"only_made_up,omitempty" doc:"only orders whose files had no id for them"`
 	Without    []string `json:"without,omitempty" maxItems:"1000" doc:"as if these imports were undone"`
