@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"math"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -93,6 +94,7 @@ const maxTold = 10
 func (s *server) respond(w http.ResponseWriter, r *http.Request, data any, warnings annotations.Annotations, err error) (code int) {
 	out := response{Status: "success", Data: data}
 	out.Warnings, out.Infos = warnings.AsStrings(r.Form.Get("query"), maxTold, maxTold)
+	slices.Sort(out.Warnings) // they come from a map
 	code = http.StatusOK
 	if err != nil {
 		e := s.apiErrorOf(err)
