@@ -17,7 +17,7 @@ import (
 	"weir/internal/files/replay"
 	"weir/internal/shops/ingest"
 	"weir/topology/event"
-	"weir/topology/event/infer"
+	"weir/topology/guess"
 	"weir/topology/metric"
 	"weir/topology/rule"
 	"weir/topology/spelling"
@@ -300,7 +300,7 @@ var salesTypes = []event.Type{event.OrderCreated, event.OrderCancelled, event.Pa
 
 // printShape prints the source of each event field, the shop's names for the types that decide Sales, and the
 // assumptions behind the mapping.
-func (c *connection) printShape(name string, shape *infer.Shape) {
+func (c *connection) printShape(name string, shape *guess.Shape) {
 	w := aligned(c.out)
 	if shape.Preset != "" {
 		fmt.Fprintf(w, "%s contains events that match the preset %s\n", env.Printable(name), shape.Preset)

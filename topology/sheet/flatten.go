@@ -150,7 +150,7 @@ func flatten(path string, value []byte, depth int, cell func(path, text string),
 var typeNames = strings.Fields("$oid $date $numberInt $numberLong $numberDouble $numberDecimal _seconds")
 
 // lineLists are the usual names of an order's list of lines, folded.
-var lineLists = vocabulary.Words("lines of exports")
+var lineLists = vocabulary.Section("lines of exports")
 
 // lines returns the array that has the lines of an order, or "". It is the one with the most usual name, or else the
 // first one with quantities.
@@ -173,7 +173,7 @@ func (l *jsonList) lines() (array string) {
 }
 
 // plainAmounts are the names that mean an order's total if the order has lines, folded.
-var plainAmounts = vocabulary.Words("plain amounts")
+var plainAmounts = vocabulary.Section("plain amounts")
 
 // RecordID names the column that joins the rows of a record without an id. It has the record's key, or else its hash.
 const RecordID = "(record)"

@@ -229,7 +229,7 @@ func joinPath(path, name string) string {
 }
 
 // listNames are the names under which exports and APIs put their records. An order's own lists have other names.
-var listNames = vocabulary.Words("lists of records")
+var listNames = vocabulary.Section("lists of records")
 
 // isAtWrapper reports whether the next object holds records, instead of being one.
 func (w *walker) isAtWrapper() bool {

@@ -19,7 +19,7 @@ var (
 	fields   = Groups("fields")
 	ofTables = Groups("fields of tables")
 	entities = Groups("what ids are of")
-	idEnds   = Words("ends of ids")
+	idEnds   = Section("ends of ids")
 	hints    = Lists("hints of fields")
 	others   = List("other amounts")
 )
@@ -49,7 +49,7 @@ func IsIDOf(field, folded string) bool {
 
 // Hint returns ByHint if a word of the name suggests an amount or a quantity and none rules it out, and otherwise 0.
 func Hint(name, field string) float64 {
-	if words := Split(name); HasAny(words, hints[field]) && !HasAny(words, others) {
+	if words := Split(name); words.Has(hints[field]) && !words.Has(others) {
 		return ByHint
 	}
 	return 0

@@ -58,9 +58,9 @@ func unaccented(word string) string {
 }
 
 // Translate splits a name or a status into lowercase words, and translates those that it knows to English.
-func Translate(name string) (all []string) { return common.translate(name) }
+func Translate(name string) Words { return common.translate(name) }
 
-func (g glossary) translate(name string) (all []string) {
+func (g glossary) translate(name string) (all Words) {
 	rest := Split(g.unspaced.Replace(name))
 	for i, word := range rest {
 		rest[i] = unaccented(word)
@@ -73,7 +73,7 @@ func (g glossary) translate(name string) (all []string) {
 		word := strings.Join(rest[:n], "_")
 		if parts := g.split(word, 4); parts != nil {
 			all = append(all, strings.Split(strings.Join(parts, "_"), "_")...)
-		} else if !HasAny([]string{word}, "de da do del della di du la of the") {
+		} else if !In(word, "de da do del della di du la of the") {
 			all = append(all, word)
 		}
 		rest = rest[n:]
@@ -115,10 +115,10 @@ var (
 )
 
 // TranslateName is like Translate, with more words for the name of a column.
-func TranslateName(name string) []string { return ofNames().translate(name) }
+func TranslateName(name string) Words { return ofNames().translate(name) }
 
 // TranslateStatus is like Translate, with more words for a status.
-func TranslateStatus(value string) []string {
+func TranslateStatus(value string) Words {
 	words := ofStatuses().translate(value)
 	switch { // alone, these nouns say what has happened
 	case slices.Equal(words, []string{"return"}), slices.Equal(words, []string{"return", "completed"}):
@@ -131,7 +131,7 @@ func TranslateStatus(value string) []string {
 
 // Split splits a name such as PaymentCaptured, payment_captured or payment.captured into lowercase words, translating
 // German ones.
-func Split(name string) []string {
+func Split(name string) Words {
 	var b strings.Builder
 	before := ' '
 	for _, r := range name {

@@ -2,7 +2,6 @@ package vocabulary
 
 import (
 	_ "embed"
-	"slices"
 	"strings"
 )
 
@@ -36,18 +35,33 @@ func List(section string) string {
 	return sections[section]
 }
 
-// Words is like List, but returns a slice.
-func Words(section string) []string { return strings.Fields(List(section)) }
+// Section is like List, but returns a slice.
+func Section(section string) []string { return strings.Fields(List(section)) }
+
+// Group is a key of a section, with the words after it.
+type Group struct {
+	Key   string
+	Words []string
+}
+
+// Ordered returns the groups of a section in their order. A key may come more than once.
+func Ordered(section string) (groups []Group) {
+	for _, word := range Section(section) {
+		if key, ok := strings.CutSuffix(word, ":"); ok {
+			groups = append(groups, Group{Key: key})
+		} else {
+			last := &groups[len(groups)-1]
+			last.Words = append(last.Words, word)
+		}
+	}
+	return groups
+}
 
 // Groups returns the words after each key of a section.
 func Groups(section string) map[string][]string {
-	byKey, key := map[string][]string{}, ""
-	for _, word := range Words(section) {
-		if name, ok := strings.CutSuffix(word, ":"); ok {
-			key = name
-		} else {
-			byKey[key] = append(byKey[key], word)
-		}
+	byKey := map[string][]string{}
+	for _, g := range Ordered(section) {
+		byKey[g.Key] = append(byKey[g.Key], g.Words...)
 	}
 	return byKey
 }
@@ -59,14 +73,4 @@ func Lists(section string) map[string]string {
 		byKey[key] = strings.Join(words, " ")
 	}
 	return byKey
-}
-
-// HasAny reports whether one of the words is in a space-separated list.
-func HasAny(words []string, list string) bool {
-	for word := range strings.FieldsSeq(list) {
-		if slices.Contains(words, word) {
-			return true
-		}
-	}
-	return false
 }

@@ -11,8 +11,8 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"weir/internal/files/crosscheck"
 	"weir/topology/event"
+	"weir/topology/guess"
 	"weir/topology/sheet"
 	"weir/topology/spelling"
 )
@@ -166,7 +166,7 @@ func (a *Answers) Check() (err error) {
 	if _, err := a.parse(); err != nil && a.areGiven() {
 		return err
 	}
-	kinds := append(crosscheck.Kinds(), acceptSameOrders, acceptFigures, acceptDoubts, acceptSales)
+	kinds := append(guess.Kinds(), acceptSameOrders, acceptFigures, acceptDoubts, acceptSales)
 	for _, pair := range [][2]string{{acceptPaid, acceptUnpaid}, {acceptReplace, acceptAdd},
 		{acceptRefunds, acceptNotRefunds}, {acceptSameSales, acceptAdd}, {acceptGiftCards, acceptGoods},
 		{acceptLaterRefunds, acceptIncludedRefunds}} {

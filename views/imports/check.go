@@ -9,8 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"weir/internal/files/crosscheck"
-	"weir/topology/sheet/detect"
+	"weir/topology/guess"
 	"weir/topology/spelling"
 )
 
@@ -27,7 +26,7 @@ type Check struct {
 	From  string `json:"from,omitempty" doc:"the date of the first order"`
 	To    string `json:"to,omitempty" doc:"the date of the last order"`
 
-	Groups []crosscheck.OrderGroup `json:"groups,omitempty" doc:"of an unchecked import's record, for a later check"`
+	Groups []guess.OrderGroup `json:"groups,omitempty" doc:"of an unchecked import's record, for a later check"`
 }
 
 // The states of a Check.
@@ -66,8 +65,8 @@ func (c *Check) brief() *Check {
 
 func (f *ShopFigures) areGiven() bool { return *f != ShopFigures{} }
 
-func (f *ShopFigures) parse() (crosscheck.Shop, error) {
-	shop, ok := crosscheck.ParseShop(f.ShopOrders, f.ShopSales)
+func (f *ShopFigures) parse() (guess.Shop, error) {
+	shop, ok := guess.ParseShop(f.ShopOrders, f.ShopSales)
 	switch {
 	case f.ShopOrders <= 0 || f.ShopSales == "":
 		return shop, errors.New("a check needs both of the shop's figures: --shop-orders 412 --shop-sales 18250.40")
@@ -78,12 +77,12 @@ func (f *ShopFigures) parse() (crosscheck.Shop, error) {
 }
 
 // describe sets the result of a comparison.
-func (c *Check) describe(fit *crosscheck.Fit) {
+func (c *Check) describe(fit *guess.Fit) {
 	if c.State, c.Text = checkDiffers, "the files have "+fit.String(); !fit.IsMatch {
 		return
 	}
 	sales, others := salesOf(c.Groups, fit.Currency, fit.Takes), ""
-	if slices.ContainsFunc(c.Groups, func(g crosscheck.OrderGroup) bool {
+	if slices.ContainsFunc(c.Groups, func(g guess.OrderGroup) bool {
 		return g.Currency != fit.Currency && g.Total+g.Captured != 0
 	}) {
 		others = ". Amounts in other currencies aren't checked"
@@ -95,7 +94,7 @@ func (c *Check) describe(fit *crosscheck.Fit) {
 
 // compare checks an earlier import with its answers. The figures don't prove it if the shop leaves out statuses that
 // weir counts, or has sales that weir takes for unpaid. Only another import can correct those.
-func (c *Check) compare(shop crosscheck.Shop, answers *Answers) {
+func (c *Check) compare(shop guess.Shop, answers *Answers) {
 	fit := shop.Fit(c.Groups)
 	sales := salesOf(c.Groups, fit.Currency, takenBy(&fit))
 	if c.describe(&fit); c.IsMatch() && fit.Column != "" {
@@ -110,7 +109,7 @@ func (c *Check) compare(shop crosscheck.Shop, answers *Answers) {
 
 // trial is a reading with its figures. Its Understanding is nil if they are only an estimate.
 type trial struct {
-	crosscheck.Reading
+	guess.Alternative
 	*Understanding
 	remark    string // why its match may be a coincidence
 	droppedID string // the column of order ids that it gives up to make an order of each row
@@ -128,7 +127,7 @@ func (u *Understanding) check(ctx context.Context, given Answers, read func(Answ
 		return u, nil
 	}
 	shop, _ := given.parse() // Check has passed
-	own := trial{Reading: crosscheck.Reading{Fit: shop.Fit(c.Groups)}, Understanding: u}
+	own := trial{Alternative: guess.Alternative{Fit: shop.Fit(c.Groups)}, Understanding: u}
 	if slices.Contains(given.Accept, acceptFigures) {
 		if u.describeCheck(&own.Fit); !c.IsMatch() {
 			c.State = checkSkipped
@@ -173,13 +172,13 @@ func (u *Understanding) check(ctx context.Context, given Answers, read func(Answ
 		err = errors.Join(err, u.Close())
 	}
 	err = errors.Join(err, winner.countSales(shop, given, read))
-	winner.prove(&winner.Reading, given)
+	winner.prove(&winner.Alternative, given)
 	return winner.Understanding, err
 }
 
 // tryOthers returns the other readings that come closest. It reads the files in each way that may match. If the
 // first guess has no amounts, such a reading can lack its currency; open then has the question about it.
-func (u *Understanding) tryOthers(ctx context.Context, shop crosscheck.Shop, own *crosscheck.Fit, given Answers,
+func (u *Understanding) tryOthers(ctx context.Context, shop guess.Shop, own *guess.Fit, given Answers,
 	read func(Answers) (*Understanding, error),
 ) (trials []trial, open []Question, _ error) {
 	if !u.isUnproven {
@@ -196,10 +195,10 @@ func (u *Understanding) tryOthers(ctx context.Context, shop crosscheck.Shop, own
 		if own.IsMatch && (r.IsOverruling || r.Fit.IsAlike(own)) || hasMatch && !r.Fit.IsMatch {
 			continue
 		}
-		t := trial{Reading: r}
+		t := trial{Alternative: r}
 		if r.Fit.IsClose() && (i == 0 || soon.Err() == nil) {
 			if t.Understanding, err = read(given.with(r.Answers)); err != nil {
-				continue // the detector or join refuses this reading
+				continue // the proposal or join refuses this reading
 			} else if t.Preview == nil {
 				if at := slices.IndexFunc(t.Questions, isAboutCurrency); at >= 0 && open == nil && own.Currency == "" {
 					open = []Question{t.Questions[at]}
@@ -212,7 +211,7 @@ func (u *Understanding) tryOthers(ctx context.Context, shop crosscheck.Shop, own
 			}
 			t.IsDoubtful = t.IsDoubtful || t.remark != ""
 		}
-		isAlike := func(other *crosscheck.Fit) bool { return other.IsMatch == t.Fit.IsMatch && other.IsAlike(&t.Fit) }
+		isAlike := func(other *guess.Fit) bool { return other.IsMatch == t.Fit.IsMatch && other.IsAlike(&t.Fit) }
 		if isAlike(own) || slices.ContainsFunc(trials, func(other trial) bool { return isAlike(&other.Fit) }) {
 			if t.Understanding != nil {
 				_ = t.Close() // at worst, a temporary file stays
@@ -230,9 +229,9 @@ func isAboutCurrency(q Question) bool { return q.Flag == "--currency" }
 // to do that if the shop counts a few orders that weir skips, such as write-offs.
 func (u *Understanding) coincidence(t trial) string {
 	few, many := min(u.Preview.Orders, t.Preview.Orders), max(u.Preview.Orders, t.Preview.Orders)
-	if crosscheck.AreMany(int(many-few), int(few)) || !slices.ContainsFunc(t.Answers, func(o crosscheck.Option) bool {
-		field, source := crosscheck.SplitAnswer(o.Answer)
-		isKept := few == many && slices.ContainsFunc(u.source.readings, func(r detect.Reading) bool {
+	if guess.AreMany(int(many-few), int(few)) || !slices.ContainsFunc(t.Answers, func(o guess.Option) bool {
+		field, source := guess.SplitAnswer(o.Answer)
+		isKept := few == many && slices.ContainsFunc(u.source.readings, func(r guess.Reading) bool {
 			return len(r.Mappings) > 0 && r.Mappings[0].Columns[field] == source
 		})
 		return o.Flag == "--column" && field == "order_id" && !isKept
@@ -250,11 +249,11 @@ func (u *Understanding) coincidence(t trial) string {
 // lines matches in that way if the shop's number counts items. An id that many rows contradict isn't worth keeping.
 func (u *Understanding) idDroppedBy(t trial) string {
 	if slices.ContainsFunc(u.Preview.Doubts, func(r Reason) bool {
-		return strings.Contains(r.Text, "same order id") && crosscheck.AreMany(int(r.Count), int(u.Preview.Used))
+		return strings.Contains(r.Text, "same order id") && guess.AreMany(int(r.Count), int(u.Preview.Used))
 	}) {
 		return ""
 	}
-	isByRow := !crosscheck.AreMany(int(t.Preview.Used-t.Preview.Orders), int(t.Preview.Used))
+	isByRow := !guess.AreMany(int(t.Preview.Used-t.Preview.Orders), int(t.Preview.Used))
 	for i, r := range u.source.readings[:min(len(u.source.readings), len(t.source.readings))] {
 		other := t.source.readings[i].Mappings
 		if len(r.Mappings) == 0 || len(other) == 0 || t.Preview.Orders <= u.Preview.Orders {
@@ -293,7 +292,7 @@ func choose(own trial, isOneColumn bool, others []trial) *trial {
 }
 
 // prove records that a reading matches, and leaves only the questions that the figures don't answer.
-func (u *Understanding) prove(r *crosscheck.Reading, given Answers) {
+func (u *Understanding) prove(r *guess.Alternative, given Answers) {
 	s := u.source
 	isInCents := false
 	for i, g := range u.guesses {
@@ -327,9 +326,9 @@ func (u *Understanding) prove(r *crosscheck.Reading, given Answers) {
 	for _, q := range u.Questions {
 		for i, o := range q.Options { // an answer is about this reading, and may change one of its fields
 			q.Options[i].Also = append(slices.DeleteFunc(chosen.flags(), func(f Flag) bool {
-				own, _ := crosscheck.SplitAnswer(f.Answer)
+				own, _ := guess.SplitAnswer(f.Answer)
 				return slices.ContainsFunc(o.flags(), func(other Flag) bool {
-					field, _ := crosscheck.SplitAnswer(other.Answer)
+					field, _ := guess.SplitAnswer(other.Answer)
 					return f.Flag == other.Flag && own == field
 				})
 			}), o.Also...)
@@ -372,7 +371,7 @@ func figuresQuestion(c *Check, own trial, others []trial) Question {
 }
 
 // joined returns several answers as one option.
-func joined(answers []crosscheck.Option, summary string) Option {
+func joined(answers []guess.Option, summary string) Option {
 	o := Option{Flag: answers[0].Flag, Answer: answers[0].Answer, Summary: summary, Samples: []string{}}
 	for _, more := range answers[1:] {
 		o.Also = append(o.Also, Flag{more.Flag, more.Answer})
@@ -381,7 +380,7 @@ func joined(answers []crosscheck.Option, summary string) Option {
 }
 
 // with returns the answers with some more.
-func (a *Answers) with(more []crosscheck.Option) Answers {
+func (a *Answers) with(more []guess.Option) Answers {
 	all := a.clone()
 	for _, o := range more {
 		_ = all.set(o.Flag, o.Answer) // an option is valid

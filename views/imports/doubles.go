@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"weir/internal/files/crosscheck"
+	"weir/topology/guess"
 	"weir/topology/sheet/join"
 )
 
@@ -204,7 +204,7 @@ func (c *coverage) withoutChance(doubles []double, ours []time.Time, bySource ma
 	for source, n := range found {
 		theirs := bySource[source]
 		shared := cmp.Or(min(among(ours, theirs), among(theirs, ours)), len(ours)) // one may just follow the other
-		isMany[source] = crosscheck.AreMany(n, max(n, shared))
+		isMany[source] = guess.AreMany(n, max(n, shared))
 	}
 	return slices.DeleteFunc(doubles, func(d double) bool {
 		return !isMany[d.theirs.source()] && !(d.ours.isOfPayment != d.theirs.IsOfPayment && d.apart() <= atCheckout)

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"weir/internal/files/crosscheck"
+	"weir/topology/guess"
 	"weir/topology/sheet"
 	"weir/topology/sheet/join"
 )
@@ -54,7 +54,7 @@ func fieldOf(key string) string { return key[strings.LastIndex(key, ":")+1:] }
 func (a *Answers) columnsFor(t *Table) map[string]string {
 	all := map[string]string{}
 	for key, column := range a.Columns {
-		if key == fieldOf(key) && (column == "" || crosscheck.IsSourceIn(t.names(), column)) {
+		if key == fieldOf(key) && (column == "" || guess.IsSourceIn(t.names(), column)) {
 			all[key] = column
 		}
 	}
@@ -179,7 +179,7 @@ func (p *past) recall(s *survey, tables []Table, given Answers) (Answers, map[st
 		a.Currency = cmp.Or(a.Currency, currency)
 	}
 	order := shared(func(g *Answers) string { return g.DateOrder })
-	if order == "year-first" && slices.ContainsFunc(tables, func(t Table) bool { // the detector obeys it regardless
+	if order == "year-first" && slices.ContainsFunc(tables, func(t Table) bool { // a proposal obeys it regardless
 		return slices.ContainsFunc(t.Header, func(c Cell) bool { return endsWithYear.MatchString(c.Example) })
 	}) {
 		order = ""

@@ -14,9 +14,9 @@ import (
 
 	"weir/topology/event"
 	"weir/topology/event/envelope"
-	"weir/topology/event/infer"
 	"weir/topology/event/jsonfile"
 	"weir/topology/event/provider"
+	"weir/topology/guess"
 	"weir/topology/sheet"
 	"weir/topology/sheet/join"
 )
@@ -197,7 +197,7 @@ const sureName = 0.75
 // inferFormat returns a parser for events, with the source of each field. If the samples leave any doubt, it returns
 // nil and the first doubt.
 func inferFormat(samples [][]byte, name string, a *Answers) (Parser, []string) {
-	shape, err := infer.From(samples, filepath.Base(name), a.Currency)
+	shape, err := guess.FromRecords(samples, filepath.Base(name), a.Currency)
 	if err != nil || shape.Preset != "" {
 		return nil, nil
 	}

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"weir/internal/files/crosscheck"
 	"weir/topology/event"
+	"weir/topology/guess"
 	"weir/topology/sheet/join"
 	"weir/topology/spelling"
 )
@@ -117,26 +117,26 @@ func (u *Understanding) negativeQuestion() (_ Question, isOpen bool) {
 		}
 		q.Text += fmt.Sprintf(" %s may count twice, because an order's own row shows the same amount as refunded.",
 			spelling.Count(int64(len(doubles)), "refund"))
-		q.Options = append(q.Options, joined(append(once, crosscheck.Option{Flag: q.Flag, Answer: acceptRefunds}),
+		q.Options = append(q.Options, joined(append(once, guess.Option{Flag: q.Flag, Answer: acceptRefunds}),
 			"count each refund once, by its negative row"))
 	}
 	return q, q.Options != nil
 }
 
 // withoutOwnRefunds returns the answers under which an order's own row no longer refunds it. A known export needs none.
-func (u *Understanding) withoutOwnRefunds() (answers []crosscheck.Option) {
+func (u *Understanding) withoutOwnRefunds() (answers []guess.Option) {
 	if u.source.hasPreset() {
 		return nil
 	}
 	for _, c := range u.Statuses {
 		if hasAny(c.Steps, join.Refunded) && c.Orders > 0 {
-			answers = append(answers, crosscheck.Option{Flag: "--status", Answer: u.statusAnswer(&c, join.Paid)})
+			answers = append(answers, guess.Option{Flag: "--status", Answer: u.statusAnswer(&c, join.Paid)})
 		}
 	}
 	if slices.ContainsFunc(u.source.inputs(), func(in join.Input) bool {
 		return isOfOrders(&in.Mapping) && in.Mapping.Columns["refunded"] != ""
 	}) {
-		answers = append(answers, crosscheck.Option{Flag: "--column", Answer: "refunded="})
+		answers = append(answers, guess.Option{Flag: "--column", Answer: "refunded="})
 	}
 	return answers
 }

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"weir/internal/files/crosscheck"
+	"weir/topology/guess"
 	"weir/topology/sheet/join"
 	"weir/topology/spelling"
 	"weir/views/query"
@@ -52,7 +52,7 @@ func (u *Understanding) doubleQuestions(ctx context.Context, shopZone *time.Loca
 	for table, n := range alike {
 		other := bits.TrailingZeros64(others[table])
 		// If only one of the two has further orders, the other is just shorter.
-		if n == 0 || !crosscheck.AreMany(n, shared[table]) || others[other]&(1<<table) == 0 {
+		if n == 0 || !guess.AreMany(n, shared[table]) || others[other]&(1<<table) == 0 {
 			continue
 		}
 		names := u.joined.Tally.Tables
@@ -158,7 +158,7 @@ func (r *rivals) add(o *importedOrder) {
 func (l *lookout) ofSameKind(r *rivals, past *past) []*importedOrder {
 	same := l.withOurHeaders(past)
 	for id, seen := range r.seen {
-		same[id] = same[id] || crosscheck.AreMany(seen, r.all[id]) && !(r.hasAll && r.hasPaymentOrders)
+		same[id] = same[id] || guess.AreMany(seen, r.all[id]) && !(r.hasAll && r.hasPaymentOrders)
 	}
 	return slices.DeleteFunc(slices.Clone(r.lacking), func(o *importedOrder) bool {
 		return !slices.ContainsFunc(o.Imports, func(id string) bool { return same[id] })

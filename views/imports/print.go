@@ -12,8 +12,8 @@ import (
 	"time"
 	"unicode"
 
-	"weir/internal/files/crosscheck"
 	"weir/topology/event"
+	"weir/topology/guess"
 	"weir/topology/outcome/labelfile"
 	"weir/topology/sheet/join"
 	"weir/topology/spelling"
@@ -317,7 +317,7 @@ func (u *Understanding) unpaidText() string {
 	_ = yes.choose(u.Unpaid.Options[0]) // an option is valid
 	text := "\n" + u.Unpaid.Text + "\nIf so, run this command again with " + printable(strings.Join(yes.Flags(), " "))
 	for _, o := range u.Unpaid.Options {
-		if _, column := crosscheck.SplitAnswer(o.Answer); o.Flag == "--column" {
+		if _, column := guess.SplitAnswer(o.Answer); o.Flag == "--column" {
 			text += "\n" + printable("But "+column+" seems to say what was paid ("+o.Summary+"). If it does, "+
 				"use --column "+spelling.ShellWord(o.Answer)+" instead")
 		}

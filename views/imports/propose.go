@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
-	"weir/internal/files/crosscheck"
 	"weir/topology/event/jsonfile"
+	"weir/topology/guess"
 )
 
 // Proposal is how weir import would read some files, for weir connect. Its questions are those that the import would
@@ -92,7 +92,7 @@ func (p *Proposal) addUp(ctx context.Context, o Options) (err error) {
 
 // Counts returns how many of the files' orders are paid, and how many are cancelled.
 func (p *Proposal) Counts() (paid, cancelled int64) {
-	count := func(test func(*crosscheck.OrderGroup) bool) (n int64) {
+	count := func(test func(*guess.OrderGroup) bool) (n int64) {
 		for _, g := range p.groups {
 			if test(&g) {
 				n += g.Orders
@@ -100,8 +100,8 @@ func (p *Proposal) Counts() (paid, cancelled int64) {
 		}
 		return n
 	}
-	return count(func(g *crosscheck.OrderGroup) bool { return g.IsPaid }),
-		count(func(g *crosscheck.OrderGroup) bool { return g.IsCancelled })
+	return count(func(g *guess.OrderGroup) bool { return g.IsPaid }),
+		count(func(g *guess.OrderGroup) bool { return g.IsCancelled })
 }
 
 // Asked returns the open questions, each with the flags that answer it.

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"weir/internal/files/crosscheck"
 	"weir/topology/event"
+	"weir/topology/guess"
 	"weir/topology/sheet/join"
 	"weir/topology/spelling"
 )
@@ -20,11 +20,11 @@ type ownSales struct {
 	sales    int64
 	loose    int64 // payments less refunds whose orders aren't in the files, apart from standalone refunds
 	hasPaid  bool
-	unpaid   crosscheck.OrderGroup // that the shop counts
-	leftOut  crosscheck.OrderGroup // that only weir counts; the total is after refunds
+	unpaid   guess.OrderGroup // that the shop counts
+	leftOut  guess.OrderGroup // that only weir counts; the total is after refunds
 }
 
-func salesOf(groups []crosscheck.OrderGroup, currency string, takes func(*crosscheck.OrderGroup) bool) ownSales {
+func salesOf(groups []guess.OrderGroup, currency string, takes func(*guess.OrderGroup) bool) ownSales {
 	s := ownSales{currency: currency}
 	for i := range groups {
 		g := &groups[i]
@@ -45,13 +45,13 @@ func salesOf(groups []crosscheck.OrderGroup, currency string, takes func(*crossc
 		case isTaken && isOpen(g):
 			s.unpaid.Add(g)
 		case !isTaken && g.IsPaid && g.Orders > 0 && kept > 0:
-			s.leftOut.Add(&crosscheck.OrderGroup{Orders: g.Orders, Total: kept})
+			s.leftOut.Add(&guess.OrderGroup{Orders: g.Orders, Total: kept})
 		}
 	}
 	return s
 }
 
-func (s *ownSales) worth(g *crosscheck.OrderGroup, noun string) string {
+func (s *ownSales) worth(g *guess.OrderGroup, noun string) string {
 	return spelling.Count(g.Orders, noun) + ", worth " + event.FormatMoney(g.Total, s.currency)
 }
 
@@ -78,7 +78,7 @@ func (s *ownSales) remarks(shop int64) (text string) {
 
 // remarkOnOrders returns the sentence that says why weir's number of orders will differ from the shop's, after a full
 // stop. It returns "" if they are equal.
-func remarkOnOrders(groups []crosscheck.OrderGroup, fit *crosscheck.Fit) string {
+func remarkOnOrders(groups []guess.OrderGroup, fit *guess.Fit) string {
 	var all int64
 	leftOut := map[string]int64{}
 	for i := range groups {
@@ -102,7 +102,7 @@ func remarkOnOrders(groups []crosscheck.OrderGroup, fit *crosscheck.Fit) string 
 }
 
 // salesQuestions asks about the paid orders that the shop leaves out, and that weir's Sales would count.
-func (u *Understanding) salesQuestions(fit *crosscheck.Fit) []Question {
+func (u *Understanding) salesQuestions(fit *guess.Fit) []Question {
 	s := salesOf(u.groups, fit.Currency, fit.Takes)
 	if s.leftOut.Orders == 0 || slices.Contains(u.answers.Accept, acceptSales) {
 		return nil
@@ -111,7 +111,7 @@ func (u *Understanding) salesQuestions(fit *crosscheck.Fit) []Question {
 		"%s. weir counts money until it is refunded, even after a cancellation, so its Sales would be %s. Should they "+
 		"count?", event.FormatMoney(fit.Sales, fit.Currency), s.worth(&s.leftOut, "paid order"),
 		event.FormatMoney(s.sales, fit.Currency))}
-	isPaid := func(g *crosscheck.OrderGroup) bool { return g.IsPaid && g.Captured > g.Refunded }
+	isPaid := func(g *guess.OrderGroup) bool { return g.IsPaid && g.Captured > g.Refunded }
 	for _, c := range u.Statuses {
 		if u.hasGroup(&c, isPaid) && !u.hasGroup(&c, fit.Takes) {
 			q.Options = append(q.Options, Option{Flag: "--status", Answer: u.statusAnswer(&c, join.Ignored),
@@ -124,7 +124,7 @@ func (u *Understanding) salesQuestions(fit *crosscheck.Fit) []Question {
 }
 
 // describeCheck sets the result of a comparison.
-func (u *Understanding) describeCheck(fit *crosscheck.Fit) {
+func (u *Understanding) describeCheck(fit *guess.Fit) {
 	if u.Preview.Check.describe(fit); fit.IsMatch {
 		u.match = fit
 	}

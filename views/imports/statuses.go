@@ -8,8 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"weir/internal/files/crosscheck"
-	"weir/topology/sheet/detect"
+	"weir/topology/guess"
 	"weir/topology/sheet/join"
 	"weir/topology/vocabulary"
 )
@@ -57,7 +56,7 @@ func parseSteps(value, meaning string) ([]string, error) {
 
 // applyStatuses updates a table's mappings with the steps that the user chose for each status. It marks in isUsed the
 // statuses that occur in the table.
-func (a *Answers) applyStatuses(ctx context.Context, r *detect.Reading, isUsed map[string]bool) error {
+func (a *Answers) applyStatuses(ctx context.Context, r *guess.Reading, isUsed map[string]bool) error {
 	isAccepted := slices.Contains(a.Accept, "status")
 	if len(r.Mappings) == 0 || len(a.Statuses) == 0 && !isAccepted {
 		return nil
@@ -122,7 +121,7 @@ func isLike(value string) func(string) bool {
 }
 
 // findStatuses returns the columns that have each answered value, among those that are read or named as statuses.
-func (a *Answers) findStatuses(ctx context.Context, r *detect.Reading) (map[string][]string, error) {
+func (a *Answers) findStatuses(ctx context.Context, r *guess.Reading) (map[string][]string, error) {
 	found, columns := map[string][]string{}, map[int]string{}
 	for i, name := range r.Table.Header {
 		words := vocabulary.Translate(r.Table.Title(i))
@@ -156,7 +155,7 @@ func (a *Answers) findStatuses(ctx context.Context, r *detect.Reading) (map[stri
 	return found, nil
 }
 
-func readsStatuses(r *detect.Reading, column string) bool {
+func readsStatuses(r *guess.Reading, column string) bool {
 	return slices.ContainsFunc(r.Mappings, func(m join.Mapping) bool { return m.Statuses[column] != nil })
 }
 
@@ -167,7 +166,7 @@ func takes(m *join.Mapping, column, value string) bool {
 
 // noteUnusedStatuses says which answers about statuses have no effect, in the first table that is read.
 func (s *survey) noteUnusedStatuses(tables []Table, given *Answers) {
-	i := slices.IndexFunc(s.readings, func(r detect.Reading) bool { return len(r.Mappings) > 0 })
+	i := slices.IndexFunc(s.readings, func(r guess.Reading) bool { return len(r.Mappings) > 0 })
 	for _, value := range slices.Sorted(maps.Keys(given.Statuses)) {
 		if i >= 0 && !s.hasStatus[value] {
 			tables[i].Assumed = append(tables[i].Assumed, fmt.Sprintf("no row is read with the status %q, so its meaning "+
@@ -177,7 +176,7 @@ func (s *survey) noteUnusedStatuses(tables []Table, given *Answers) {
 }
 
 // setSteps makes the mappings read a value of a column. The first one starts to read the column, if none does.
-func setSteps(r *detect.Reading, column, value, answer string, isAccepted bool) {
+func setSteps(r *guess.Reading, column, value, answer string, isAccepted bool) {
 	steps, _ := parseSteps(value, answer) // Check has passed
 	if first := &r.Mappings[0]; !readsStatuses(r, column) {
 		first.Statuses = maps.Collect(maps.All(first.Statuses))
@@ -189,7 +188,7 @@ func setSteps(r *detect.Reading, column, value, answer string, isAccepted bool) 
 	}
 	for _, m := range r.Mappings {
 		if byValue := m.Statuses[column]; byValue != nil {
-			found, _ := crosscheck.StepsOf(byValue, value)
+			found, _ := guess.StepsOf(byValue, value)
 			maps.DeleteFunc(byValue, func(other string, _ []string) bool { return strings.EqualFold(other, value) })
 			if !strings.Contains(answer, noStep) {
 				steps = withPayment(withFound(steps, found), &m, column)

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"weir/internal/files/crosscheck"
 	"weir/topology/event"
+	"weir/topology/guess"
 	"weir/topology/sheet/join"
 	"weir/topology/spelling"
 )
@@ -47,7 +47,7 @@ func (u *Understanding) tally(ctx context.Context) error {
 			return err
 		}
 		has := func(t event.Type) bool { return o.Types&(1<<t) != 0 }
-		g := crosscheck.OrderGroup{Currency: o.Currency, Total: o.Total, Captured: o.Captured, Refunded: o.Refunded,
+		g := guess.OrderGroup{Currency: o.Currency, Total: o.Total, Captured: o.Captured, Refunded: o.Refunded,
 			Parts: o.Parts, IsCancelled: has(event.OrderCancelled), IsPaid: o.Captured > 0 || has(event.PaymentCaptured),
 			IsFree: o.Placed && o.Total == 0, Held: max(0, min(o.Held, o.Total-o.Refunded))} // refunded last
 		g.IsFailed = !g.IsPaid && (has(event.PaymentFailed) || has(event.PaymentVoided))
@@ -90,7 +90,7 @@ func (u *Understanding) tally(ctx context.Context) error {
 	zone := u.zone()
 	if u.joined != nil {
 		for _, m := range u.joined.Tally.Money {
-			i := slices.IndexFunc(c.Groups, func(g crosscheck.OrderGroup) bool { return g.Currency == m.Currency })
+			i := slices.IndexFunc(c.Groups, func(g guess.OrderGroup) bool { return g.Currency == m.Currency })
 			if i >= 0 {
 				c.Groups[i].Rounding = m.Rounding
 			}
@@ -104,7 +104,7 @@ func (u *Understanding) tally(ctx context.Context) error {
 }
 
 // countStatuses lists the statuses of the orders.
-func (s *survey) countStatuses(groups []crosscheck.OrderGroup) (all []StatusCount) {
+func (s *survey) countStatuses(groups []guess.OrderGroup) (all []StatusCount) {
 	inputs := s.inputs()
 	for _, g := range groups {
 		for _, column := range slices.Sorted(maps.Keys(g.Statuses)) {
@@ -157,7 +157,7 @@ func derivedStatus(inputs []join.Input, column, value string) (c StatusCount, ok
 		if value == "" || meanings == nil || in.Mapping.Computed[column] == nil || c.IsKnown {
 			continue
 		}
-		steps, isKnown := crosscheck.StepsOf(meanings, value)
+		steps, isKnown := guess.StepsOf(meanings, value)
 		c, ok = StatusCount{Column: column, Value: join.HideEmails(value), Steps: append([]string{}, steps...),
 			IsKnown: isKnown, Money: []Sum{}}, true
 	}
@@ -178,11 +178,11 @@ func findStatus(all *[]StatusCount, inputs []join.Input, column, value string, i
 		return nil
 	}
 	from := max(0, slices.IndexFunc(inputs, func(in join.Input) bool {
-		_, isKnown := crosscheck.StepsOf(in.Mapping.Statuses[column], value)
+		_, isKnown := guess.StepsOf(in.Mapping.Statuses[column], value)
 		return isOfOrder && isOfOrders(&in.Mapping) || !isOfOrder && isKnown
 	}))
 	m := &inputs[from].Mapping
-	steps, isKnown := crosscheck.StepsOf(m.Statuses[column], value)
+	steps, isKnown := guess.StepsOf(m.Statuses[column], value)
 	methods, _ := inputsOf(inputs[from].Table.Header, m, m.Columns["method"])
 	if isKnown && len(steps) == 0 && slices.Contains(methods, column) { // a preset looks for test payments there
 		return nil
@@ -212,23 +212,23 @@ func (c *StatusCount) count() string {
 func (c *StatusCount) question(remark string) Question {
 	q := Question{Flag: "--status", Text: fmt.Sprintf("%s is %q in %s, %s. What does it mean?", c.Column, c.Value,
 		c.count(), remark)}
-	for _, meaning := range crosscheck.UsualMeanings {
+	for _, meaning := range guess.UsualMeanings {
 		q.Choices = append(q.Choices, c.Value+"="+meaning)
 		q.Options = append(q.Options, Option{Flag: q.Flag, Answer: c.Value + "=" + meaning, Samples: []string{},
-			Summary: crosscheck.Explained[meaning]})
+			Summary: guess.Explained[meaning]})
 	}
 	return q
 }
 
 // hasGroup reports whether some orders with a status pass the test.
-func (u *Understanding) hasGroup(c *StatusCount, test func(*crosscheck.OrderGroup) bool) bool {
-	return slices.ContainsFunc(u.groups, func(g crosscheck.OrderGroup) bool {
+func (u *Understanding) hasGroup(c *StatusCount, test func(*guess.OrderGroup) bool) bool {
+	return slices.ContainsFunc(u.groups, func(g guess.OrderGroup) bool {
 		return isLike(c.Value)(g.Statuses[c.Column]) && test(&g)
 	})
 }
 
 // statusQuestions asks about the unknown statuses that the shop leaves out of its sales.
-func (u *Understanding) statusQuestions(fit *crosscheck.Fit) (all []Question) {
+func (u *Understanding) statusQuestions(fit *guess.Fit) (all []Question) {
 	for _, c := range u.Statuses {
 		if u.isUnproven && !c.IsKnown && !u.hasGroup(&c, takenBy(fit)) &&
 			(c.Column == fit.Column || !slices.Contains(u.answers.Accept, acceptDoubts)) {
@@ -270,7 +270,7 @@ func (u *Understanding) doubtQuestions() []Question {
 				continue
 			}
 			key := cmp.Or(r.Fix, r.Text)
-			if rows[key] = min(t.Read, rows[key]+r.Rows); !crosscheck.AreMany(int(rows[key]), int(t.Read)) {
+			if rows[key] = min(t.Read, rows[key]+r.Rows); !guess.AreMany(int(rows[key]), int(t.Read)) {
 				continue
 			}
 			q := Question{Flag: accept.Flag, Choices: []string{acceptDoubts}, Text: r.Fix}

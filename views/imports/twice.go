@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"weir/topology/sheet/detect"
+	"weir/topology/guess"
 	"weir/topology/sheet/join"
 	"weir/topology/spelling"
 )
@@ -53,7 +53,7 @@ const splitWithin = time.Minute
 // findSubOrders returns the ids of the orders that seem to be parts of the one before them. Only WooCommerce's exports
 // have such orders.
 func (u *Understanding) findSubOrders(ctx context.Context) (map[string]bool, error) {
-	isOfWooCommerce := func(r detect.Reading) bool { return strings.HasPrefix(r.Preset, "woocommerce") }
+	isOfWooCommerce := func(r guess.Reading) bool { return strings.HasPrefix(r.Preset, "woocommerce") }
 	if u.source == nil || !slices.ContainsFunc(u.source.readings, isOfWooCommerce) { // only an import can ask
 		return nil, nil
 	}

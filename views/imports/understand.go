@@ -15,11 +15,10 @@ import (
 	"strings"
 	"time"
 
-	"weir/internal/files/crosscheck"
 	"weir/topology/event"
 	"weir/topology/event/jsonfile"
+	"weir/topology/guess"
 	"weir/topology/sheet"
-	"weir/topology/sheet/detect"
 	"weir/topology/sheet/join"
 )
 
@@ -367,15 +366,15 @@ type survey struct {
 	isUsed    map[string]bool // by path: a mapping reads one of the file's tables
 	hasStatus map[string]bool // by the values of --status: some table has it
 	fileOf    map[*sheet.Table]File
-	readings  []detect.Reading
+	readings  []guess.Reading
 	unopened  []Table
 	questions []Question
 
 	saleHeaders map[string]bool // FileInfo.Header of the files that do more than describe products or customers
 	assumesPaid bool            // orders without a payment count as paid
 
-	samples      *crosscheck.Tables
-	open         []crosscheck.Question          // the detector's
+	samples      *guess.Checks
+	open         []guess.Question               // the proposal's
 	detected     []*sheet.Table                 // those that the setting tables has no mapping for
 	alternatives map[string]map[string][]Option // of the guesses, by table and field
 }
@@ -414,9 +413,10 @@ func newSurvey(ctx context.Context, files []File, o Options, assume bool) (*surv
 	if err := o.checkColumns(slices.Collect(maps.Keys(fileOf))); err != nil {
 		return nil, err
 	}
-	p, err := detect.Propose(ctx, unknown, detect.Answers{Currency: o.Currency, DateOrder: o.DateOrder,
+	answers := guess.Answers{Currency: o.Currency, DateOrder: o.DateOrder,
 		DecimalMark: o.DecimalMark, TimeZone: o.TimeZone, Money: o.Money, Columns: o.Columns, Assume: assume,
-		ShopZone: o.ShopZone, ShopCurrency: o.ShopCurrency, Accept: o.Accept})
+		ShopZone: o.ShopZone, ShopCurrency: o.ShopCurrency, Accept: o.Accept, HasStatuses: len(o.Statuses) > 0}
+	p, err := guess.FromTables(ctx, unknown, answers)
 	if err != nil {
 		return nil, err
 	}
@@ -431,7 +431,7 @@ func newSurvey(ctx context.Context, files []File, o Options, assume bool) (*surv
 		case r.IsEvents && !isCSV:
 			r.LeftOut = "its rows are events; save the sheet as CSV to import them"
 		case r.IsEvents || (r.LeftOut != "" || r.IsUnsure || r.IsLog) && isCSV && hasEvent(ctx, f, o.Parser, 1):
-			p.Questions = slices.DeleteFunc(p.Questions, func(q detect.Question) bool { return q.Table == r.Table.Name })
+			p.Questions = slices.DeleteFunc(p.Questions, func(q guess.Question) bool { return q.Table == r.Table.Name })
 			s.events = append(s.events, f)
 			continue
 		case r.LeftOut != "" && r.Preset == "" && r.Rows > 0 && listsDisputes(r.Table):
@@ -451,7 +451,7 @@ func newSurvey(ctx context.Context, files []File, o Options, assume bool) (*surv
 	s.detected, s.assumesPaid = unknown, slices.Contains(o.Accept, acceptPaid)
 	s.assumeSales(&o.Answers)
 	s.applyNegative(&o.Answers)
-	return s, s.crosscheck(ctx, p.Questions, &o.Answers)
+	return s, s.check(ctx, p.Questions, answers)
 }
 
 var disputeName = regexp.MustCompile(`(?i)^(chargeback|dispute)(s?\b|s_|[ _]?(id|date)$)`)
@@ -462,8 +462,8 @@ func listsDisputes(t *sheet.Table) bool {
 }
 
 // configured returns the reading of a table that has mappings in the settings. Answers override them.
-func configured(t *sheet.Table, mappings []join.Mapping, a *Answers) detect.Reading {
-	r := detect.Reading{Table: t, Mappings: mappings, Unread: slices.Clone(t.Header),
+func configured(t *sheet.Table, mappings []join.Mapping, a *Answers) guess.Reading {
+	r := guess.Reading{Table: t, Mappings: mappings, Unread: slices.Clone(t.Header),
 		Assumed: []string{"the setting tables says how to read it"}}
 	for i := range mappings {
 		m := &mappings[i]
@@ -475,7 +475,7 @@ func configured(t *sheet.Table, mappings []join.Mapping, a *Answers) detect.Read
 			case strings.Contains(field, ":"): // for another table
 			case column == "":
 				delete(m.Columns, field)
-			case crosscheck.IsSourceIn(t.Header, column):
+			case guess.IsSourceIn(t.Header, column):
 				m.Columns[field] = column
 			}
 		}
@@ -498,7 +498,7 @@ func (a *Answers) checkColumns(tables []*sheet.Table) error {
 		switch {
 		case len(names) == 0:
 			return fmt.Errorf("--column %.100s: there is no such table", key)
-		case column != "" && !crosscheck.IsSourceIn(names, column):
+		case column != "" && !guess.IsSourceIn(names, column):
 			return fmt.Errorf("--column %.100s: there is no column %.100q; the columns are %s", key, column,
 				printable(strings.Join(names, ", ")))
 		}
@@ -507,7 +507,7 @@ func (a *Answers) checkColumns(tables []*sheet.Table) error {
 }
 
 // inputs returns each table with its mappings, for join.Run.
-func (s *survey) inputs() []join.Input { return (&detect.Proposal{Tables: s.readings}).Inputs() }
+func (s *survey) inputs() []join.Input { return (&guess.Proposal{Tables: s.readings}).Inputs() }
 
 // describe says how each table is read.
 func (s *survey) describe(ctx context.Context) []Table {
@@ -516,7 +516,7 @@ func (s *survey) describe(ctx context.Context) []Table {
 		t := Table{Name: r.Table.Name, Rows: []string{}, Preset: r.Preset, Count: r.Rows, Header: examples(ctx, r.Table),
 			Columns: columnsOf(r.Table.Header, r.Mappings), Unread: append([]string{}, r.Unread...), Omitted: r.LeftOut,
 			Assumed: append(append([]string{}, r.Table.Notes...), r.Assumed...)}
-		t.IsGuess, t.Alternatives = s.isGuess(&r), s.alternatives[t.Name]
+		t.IsGuess, t.Alternatives = r.IsGuess, s.alternatives[t.Name]
 		for _, m := range r.Mappings {
 			if rows := cmp.Or(m.Rows, join.Orders); rows != join.Ignored && !slices.Contains(t.Rows, rows) {
 				t.Rows = append(t.Rows, rows)

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"weir/internal/files/crosscheck"
+	"weir/topology/guess"
 	"weir/topology/sheet/join"
 	"weir/topology/spelling"
 )
@@ -62,8 +62,8 @@ type Understanding struct {
 	Unpaid      *Question `json:"unpaid,omitempty" doc:"about orders that Sales would lack; it doesn't stop the import"`
 	AssumesPaid bool      `json:"assumes_paid,omitempty" doc:"orders without a payment count as paid"`
 
-	groups []crosscheck.OrderGroup
-	match  *crosscheck.Fit // nil unless the shop's figures match
+	groups []guess.OrderGroup
+	match  *guess.Fit // nil unless the shop's figures match
 
 	joined  *join.Result // nil if there are no tables to read
 	inputs  []join.Input

@@ -6,9 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"weir/internal/files/crosscheck"
 	"weir/topology/event"
-	"weir/topology/sheet/detect"
+	"weir/topology/guess"
 	"weir/topology/sheet/join"
 	"weir/topology/spelling"
 )
@@ -25,7 +24,7 @@ const (
 const saleColumn = "(counts as paid)"
 
 // isOpen reports whether a group's orders lack only a payment to be sales.
-func isOpen(g *crosscheck.OrderGroup) bool {
+func isOpen(g *guess.OrderGroup) bool {
 	return g.Orders > 0 && !g.IsPaid && !g.IsCancelled && !g.IsFailed && !g.IsFree
 }
 
@@ -54,7 +53,7 @@ func (a *Answers) withSales(header []string, m join.Mapping) join.Mapping {
 			if compute := m.Computed[name]; compute != nil {
 				value = compute(cell)
 			}
-			if steps, _ := crosscheck.StepsOf(byValue, value); a.saysUnpaid(name, value) ||
+			if steps, _ := guess.StepsOf(byValue, value); a.saysUnpaid(name, value) ||
 				hasAny(steps, join.Cancelled, join.Failed, join.Voided) {
 				return ""
 			}
@@ -78,7 +77,7 @@ func (a *Answers) saysUnpaid(column, status string) bool {
 }
 
 // isSaidUnpaid reports whether the user has ruled out a payment for one of a group's statuses.
-func (u *Understanding) isSaidUnpaid(g *crosscheck.OrderGroup) bool {
+func (u *Understanding) isSaidUnpaid(g *guess.OrderGroup) bool {
 	for column, status := range g.Statuses {
 		if u.answers.saysUnpaid(column, status) {
 			return true
@@ -115,7 +114,7 @@ func (s *survey) assumeSales(a *Answers) {
 		}
 		m := &r.Mappings[0]
 		isPaidAtOnce := m.Columns["paid_at"] != "" && strings.Contains(m.Columns["created_at"], m.Columns["paid_at"])
-		if (isSaidPaid || isPaidAtOnce) && !hasParcels && s.isGuess(r) {
+		if (isSaidPaid || isPaidAtOnce) && !hasParcels && r.IsGuess {
 			m.Constants = maps.Collect(maps.All(m.Constants))
 			m.Constants["terms.shipping"] = event.ShippingNone
 			r.Assumed = append(r.Assumed, "no order is waiting to be shipped, because no column says which ones were "+
@@ -129,7 +128,7 @@ func saysNothingIsPaid(assumed string) bool {
 }
 
 // salesOption returns the answers that count the open orders as sales, apart from the statuses that a shop leaves out.
-func (u *Understanding) salesOption(takes func(*crosscheck.OrderGroup) bool) Option {
+func (u *Understanding) salesOption(takes func(*guess.OrderGroup) bool) Option {
 	o := Option{Flag: "--accept", Answer: acceptPaid, Summary: "count them as sales", Samples: []string{}}
 	for _, c := range u.Statuses {
 		if u.hasGroup(&c, isOpen) && !u.hasGroup(&c, takes) {
@@ -163,12 +162,12 @@ func (u *Understanding) newStatusQuestions(p *past) (all []Question) {
 
 // hasPreset reports whether some table is a known export.
 func (s *survey) hasPreset() bool {
-	return slices.ContainsFunc(s.readings, func(r detect.Reading) bool { return r.Preset != "" })
+	return slices.ContainsFunc(s.readings, func(r guess.Reading) bool { return r.Preset != "" })
 }
 
 // countSales reads the files again if the shop's sales include open orders, so that weir's do too. Where a known export
 // or the amounts of payments say what was paid, the shop's figures don't overrule them.
-func (t *trial) countSales(shop crosscheck.Shop, given Answers, read func(Answers) (*Understanding, error)) error {
+func (t *trial) countSales(shop guess.Shop, given Answers, read func(Answers) (*Understanding, error)) error {
 	s := salesOf(t.groups, t.Fit.Currency, t.Fit.Takes)
 	hasPayments := t.source.hasPreset() || slices.ContainsFunc(t.source.inputs(), func(in join.Input) bool {
 		return in.Mapping.Rows == join.Payments || in.Mapping.Columns["paid"] != ""
@@ -188,7 +187,7 @@ func (t *trial) countSales(shop crosscheck.Shop, given Answers, read func(Answer
 	if !fit.IsMatch || left.Orders >= s.unpaid.Orders {
 		return paid.Close()
 	}
-	s.unpaid.Add(&crosscheck.OrderGroup{Orders: -left.Orders, Total: -left.Total})
+	s.unpaid.Add(&guess.OrderGroup{Orders: -left.Orders, Total: -left.Total})
 	paid.Preview.Notes = append(paid.Preview.Notes, "the files show no payment for "+s.worth(&s.unpaid, "order")+
 		". The shop's sales include that amount, so weir counts it as paid (--accept unpaid)")
 	err = t.Close()
@@ -197,8 +196,8 @@ func (t *trial) countSales(shop crosscheck.Shop, given Answers, read func(Answer
 }
 
 // takenBy returns the test for the orders that a shop counts as sales, in any currency. Without a match, all may be.
-func takenBy(fit *crosscheck.Fit) func(*crosscheck.OrderGroup) bool {
-	return func(g *crosscheck.OrderGroup) bool {
+func takenBy(fit *guess.Fit) func(*guess.OrderGroup) bool {
+	return func(g *guess.OrderGroup) bool {
 		if fit == nil {
 			return true
 		}
@@ -216,7 +215,7 @@ func (u *Understanding) foreseeSales() {
 	var unpaid []string
 	takes, hasSales := takenBy(u.match), false
 	if u.match == nil { // nothing says that the shop has kept the money for goods that came back
-		takes = func(g *crosscheck.OrderGroup) bool { return !g.IsReturned && !u.isSaidUnpaid(g) }
+		takes = func(g *guess.OrderGroup) bool { return !g.IsReturned && !u.isSaidUnpaid(g) }
 		u.noteReturnedSales()
 	}
 	for _, sum := range u.Preview.Money {
@@ -257,7 +256,7 @@ func (u *Understanding) foreseeSales() {
 
 // noteReturnedSales says which returned orders count in Sales because of --accept paid, and how to leave them out.
 func (u *Understanding) noteReturnedSales() {
-	isSale := func(g *crosscheck.OrderGroup) bool { return g.IsReturned && g.IsPaid && g.Refunded == 0 }
+	isSale := func(g *guess.OrderGroup) bool { return g.IsReturned && g.IsPaid && g.Refunded == 0 }
 	for _, c := range u.Statuses {
 		if u.AssumesPaid && hasAny(c.Steps, join.Returned) && !hasAny(c.Steps, join.Paid) && u.hasGroup(&c, isSale) {
 			answer := u.statusAnswer(&c, append([]string{noStep}, c.Steps...)...)

@@ -8,7 +8,7 @@ import (
 
 	"github.com/goccy/go-yaml"
 
-	"weir/topology/sheet/detect"
+	"weir/topology/guess"
 	"weir/topology/sheet/join"
 	"weir/topology/sheet/preset"
 )
@@ -49,7 +49,7 @@ func (s *survey) yaml() (string, error) {
 
 // written returns a table's mappings as they go into the settings. A preset is written as its name, with the keys that
 // differ from it.
-func written(r *detect.Reading) []join.Mapping {
+func written(r *guess.Reading) []join.Mapping {
 	if r.Preset == "" || len(r.Mappings) == 0 {
 		return r.Mappings
 	}

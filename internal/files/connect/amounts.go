@@ -20,7 +20,7 @@ type amounts struct {
 	uncertain  bool   // the format doesn't reveal the unit, so amounts are read as major units for now
 	unit       string // inMajor, inMinor, or "" if unknown
 	why        string // the evidence for the unit, as shown to the user
-	guess      string // the unit that package infer guessed
+	guess      string // the unit that package guess guessed
 	first      money
 	orders     map[string]money     // the first amount of each order
 	byCurrency map[string][]float64 // all amounts, by currency
@@ -75,7 +75,7 @@ func (s scales) majority() (scale int, ok bool) {
 	return 0, false
 }
 
-// isMoneyAssumption reports whether an assumption from package infer is about units. Such an assumption ends with the
+// isMoneyAssumption reports whether an assumption from package guess is about units. Such an assumption ends with the
 // mapping key "(money)".
 func isMoneyAssumption(assumed string) bool { return strings.HasSuffix(assumed, "(money)") }
 
@@ -184,7 +184,7 @@ func (a *amounts) takeField(path, text string, total money) {
 	}
 }
 
-// flagUncertain marks the unit as uncertain in two cases that package infer doesn't check: whole amounts in a preset's
+// flagUncertain marks the unit as uncertain in two cases that package guess doesn't check: whole amounts in a preset's
 // format, and whole amounts in a topic that also has amounts in yen.
 func (a *amounts) flagUncertain() {
 	const enough = 10
@@ -225,7 +225,7 @@ func (a *amounts) inferFromRecords() {
 }
 
 // dollarLike lists currencies whose major unit is worth roughly 100 to 200 yen.
-var dollarLike = vocabulary.Words("currencies like the dollar")
+var dollarLike = vocabulary.Section("currencies like the dollar")
 
 // inferFromYen determines the unit by comparing the shop's amounts in yen, which has no minor unit, with its amounts in
 // other currencies.

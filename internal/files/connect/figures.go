@@ -210,7 +210,7 @@ func (p *Proposal) Misplaced(sources *ingest.Sources) (doubts []string) {
 }
 
 // moneyWords are the words in an ignored type that suggest it would change Sales.
-const moneyWords = "payment paid pay refund refunded charge charged credit credited reversed billed"
+var moneyWords = vocabulary.List("types that move money")
 
 // doubts returns the open questions about one topic or file, given how many of its events were refused.
 func (l *Look) doubts(refused int) (doubts []string) {
@@ -221,7 +221,7 @@ func (l *Look) doubts(refused int) (doubts []string) {
 		return []string{"the records are left out of these figures, because an earlier file has the same kind of " +
 			"events. Name each file after its topic, as in payment-refunded.ndjson, or export the topics with kcat -J"}
 	case l.Omitted != nil &&
-		vocabulary.HasAny(vocabulary.Split(filepath.Base(l.Name)), "payment payments refund refunds refunded"):
+		vocabulary.Split(filepath.Base(l.Name)).Has("payment payments refund refunds refunded"):
 		return []string{"the records are left out of these figures, although they may be payments or refunds"}
 	case l.Omitted != nil || l.Shape == nil || l.IsTable():
 		return nil
@@ -235,7 +235,7 @@ func (l *Look) doubts(refused int) (doubts []string) {
 
 	doubts = append(doubts, l.Shape.Questions...)
 	ignored := slices.DeleteFunc(slices.Clone(l.Shape.Unknown), func(name string) bool {
-		return !vocabulary.HasAny(vocabulary.Split(name), moneyWords) && l.Shape.Stream != "payments"
+		return !vocabulary.Split(name).Has(moneyWords) && l.Shape.Stream != "payments"
 	})
 	if len(ignored) > 0 {
 		doubts = append(doubts, "weir ignores "+strings.Join(ignored, ", ")+". If money moves there, map it (types)")

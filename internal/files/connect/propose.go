@@ -15,9 +15,9 @@ import (
 	"weir/configs"
 	"weir/internal/shops/ingest"
 	"weir/topology/event"
-	"weir/topology/event/infer"
 	"weir/topology/event/jsonfile"
 	"weir/topology/event/provider"
+	"weir/topology/guess"
 )
 
 // Samples holds the first records of a file, or the latest records of a topic.
@@ -68,7 +68,7 @@ func (s *Samples) Add(record jsonfile.Record) {
 type Look struct {
 	Samples
 	Provider string       // name of the provider, if the records are webhooks
-	Shape    *infer.Shape // nil for webhooks
+	Shape    *guess.Shape // nil for webhooks
 	Omitted  error        // why the samples were left out of the proposal, or nil
 
 	isAsked bool // the proposal's doubts already name records that are left out
@@ -93,7 +93,7 @@ type Proposal struct {
 	// Questions asks the user to confirm the units that had to be guessed because the samples were inconclusive.
 	Questions []UnitQuestion
 
-	doubts        []infer.Doubt // about the types of all topics
+	doubts        []guess.Doubt // about the types of all topics
 	lacksCurrency bool          // some amounts are read in the default currency, without any evidence
 }
 
@@ -167,14 +167,14 @@ func Propose(cfg *configs.Config, samples []Samples, currency string) (*Proposal
 
 // reconcile revises the mappings in the light of each other. Those that the user has chosen stay as they are.
 func (p *Proposal) reconcile() {
-	topics := make([]infer.Topic, len(p.Looks))
+	topics := make([]guess.Topic, len(p.Looks))
 	for i, look := range p.Looks {
-		topics[i] = infer.Topic{Shape: look.Shape, Err: look.Omitted}
+		topics[i] = guess.Topic{Shape: look.Shape, Err: look.Omitted}
 		if look.Mapping != nil || look.err != nil {
 			topics[i].Shape = nil
 		}
 	}
-	topics, p.doubts = infer.Reconcile(topics)
+	topics, p.doubts = guess.Reconcile(topics)
 	for i, t := range topics {
 		if look := &p.Looks[i]; t.Shape != nil {
 			if t.Shape != look.Shape {
@@ -191,7 +191,7 @@ var topicName = regexp.MustCompile(`^[\w.-]{1,249}$`)
 // such as payment-failed. Otherwise it returns "".
 func topicOfFile(name string) string {
 	stem := strings.TrimSuffix(filepath.Base(name), filepath.Ext(name))
-	if topicName.MatchString(stem) && (infer.IsEventName(stem) || stem == "refunds") {
+	if topicName.MatchString(stem) && (guess.IsEventName(stem) || stem == "refunds") {
 		return stem
 	}
 	return ""
@@ -276,9 +276,9 @@ func recognize(s Samples, currency string) Look {
 
 // inferShape proposes a mapping. Records from a file that have no time are read as if they had just been sent to Kafka,
 // because the topic that they are samples of has timestamps.
-func inferShape(records [][]byte, name, currency string) (*infer.Shape, error) {
-	shape, err := infer.From(records, name, currency)
-	if !errors.Is(err, infer.ErrForeign) || slices.ContainsFunc(records, hasOrigin) {
+func inferShape(records [][]byte, name, currency string) (*guess.Shape, error) {
+	shape, err := guess.FromRecords(records, name, currency)
+	if !errors.Is(err, guess.ErrForeign) || slices.ContainsFunc(records, hasOrigin) {
 		return shape, err
 	}
 
@@ -287,7 +287,7 @@ func inferShape(records [][]byte, name, currency string) (*infer.Shape, error) {
 	for i, record := range records {
 		dated[i] = event.WithOrigin(record, sent, true)
 	}
-	again, stillForeign := infer.From(dated, name, currency)
+	again, stillForeign := guess.FromRecords(dated, name, currency)
 	if stillForeign != nil {
 		return shape, err
 	}
@@ -347,7 +347,7 @@ func (l *Look) currencies() map[string]bool {
 
 // checkQuantity removes the quantity from a mapping if it points at the price field. Line items often use "amount" for
 // either one.
-func checkQuantity(shape *infer.Shape) {
+func checkQuantity(shape *guess.Shape) {
 	fields := flat(&shape.Mapping).Fields
 	if price := fields["items.price"]; price != "" && fields["items.quantity"] == price {
 		drop(shape, "items.quantity")

@@ -8,10 +8,10 @@ import (
 
 	"weir/configs"
 	"weir/topology/event"
-	"weir/topology/event/infer"
+	"weir/topology/guess"
 )
 
-// A whole amount such as 12995 can mean 129.95 EUR or 12,995 EUR. Package infer sees only one topic, and guesses from
+// A whole amount such as 12995 can mean 129.95 EUR or 12,995 EUR. Package guess sees only one topic, and guesses from
 // how large and irregular the amounts are. That guess is wrong for a shop that sells machinery. This package sees all
 // topics, so it has better evidence: the order's payments, its line item prices, and other amounts in the same record.
 
@@ -130,10 +130,10 @@ func setMoney(sources []configs.Source, topic, money string) {
 }
 
 // drop removes a field from a mapping.
-func drop(shape *infer.Shape, field string) {
+func drop(shape *guess.Shape, field string) {
 	delete(shape.Mapping.Fields, field)
 	for _, e := range shape.Mapping.Events {
 		delete(e.Fields, field)
 	}
-	shape.Matches = slices.DeleteFunc(shape.Matches, func(m infer.Match) bool { return m.Field == field })
+	shape.Matches = slices.DeleteFunc(shape.Matches, func(m guess.Match) bool { return m.Field == field })
 }

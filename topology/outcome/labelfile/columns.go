@@ -13,9 +13,9 @@ import (
 // The names of a label's columns, in any spelling. If a record has several, the first one counts. A column such as
 // "date" or "created_at" isn't among them, because it may be the order's.
 var (
-	orderColumns   = vocabulary.Words("orders of labels")
-	verdictColumns = vocabulary.Words("verdicts of labels")
-	timeColumns    = vocabulary.Words("times of labels")
+	orderColumns   = vocabulary.Section("orders of labels")
+	verdictColumns = vocabulary.Section("verdicts of labels")
+	timeColumns    = vocabulary.Section("times of labels")
 
 	foldedOrders, foldedVerdicts, foldedTimes = fold(orderColumns), fold(verdictColumns), fold(timeColumns)
 

@@ -40,25 +40,15 @@ const maxExamples = 5
 // Package provider knows the codes in webhooks. These lists add the wording of reports, folded. A reason only means
 // fraud if all of it matches, because "not fraud" and "counterfeit merchandise" contain the words of one that does.
 var (
-	fraudReasons = strings.Fields(`fraud fraudulenttransaction confirmedfraud unauthorized unauthorizedtransaction
-		unauthorizedpayment unauthorizeduse unauthorizeduseofcard notrecognized transactionnotrecognized
-		cardholderdoesnotrecognize nocardholderauthorization otherfraudcardabsentenvironment fraudcardabsentenvironment
-		otherfraudcardpresentenvironment cardnotpresentfraud fraudcardnotpresent fraudulentuseofaccountnumber stolencard
-		cardstolen madewithstolencard madewithlostcard madewithcounterfeitcard accounttakeover cardtesting identitytheft`)
-	otherReasons = vocabulary.Words("reasons other than fraud")          // parts of reasons
+	fraudReasons = vocabulary.Section("reasons of fraud")
+	otherReasons = vocabulary.Section("reasons other than fraud")        // parts of reasons
 	otherCodes   = []string{"11.", "12.", "13.", "4808", "4831", "4853"} // Visa, Mastercard
-	schemes      = vocabulary.Words("card schemes")
+	schemes      = vocabulary.Section("card schemes")
 
-	inquiries = vocabulary.Words("inquiries") // parts of statuses
-	statuses  = map[meaning][]string{
-		fraud:   strings.Fields("fraud fraudulent confirmedfraud notificationoffraud earlyfraudwarning"),
-		inquiry: {"rfi", "cancelled", "canceled"},
-		disputed: strings.Fields(`chargeback chargedback notificationofchargeback dispute disputed needsresponse
-			prearbitration prearbitrationopen arbitration representment undefended`),
-		neutral: strings.Fields(`open opened new received pending underreview inreview responded informationsupplied
-			evidencesubmitted waitingforsellerresponse waitingforbuyerresponse expired closed resolved accepted
-			autoaccepted claim paid succeeded captured settled refunded partiallyrefunded completed`),
-	}
+	inquiries = vocabulary.Section("inquiries") // parts of statuses
+	byMeaning = vocabulary.Groups("statuses of disputes")
+	statuses  = map[meaning][]string{fraud: byMeaning["fraud"], inquiry: byMeaning["inquiry"],
+		disputed: byMeaning["disputed"], neutral: byMeaning["neutral"]}
 )
 
 // judge returns how clearly a record says fraud, given what is known without its dispute columns. It counts a record

@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"weir/topology/event"
-	"weir/topology/event/infer"
 	"weir/topology/sheet"
+	"weir/topology/vocabulary"
 )
 
 var (
@@ -31,7 +31,7 @@ func maskCard(column, cell string) string {
 
 // HideCards masks the card numbers in a cell that is shown as an example of its column.
 func HideCards(column, cell string) string {
-	if infer.NamesCard(column) {
+	if vocabulary.NamesCard(column) {
 		return maskCard(column, cell)
 	}
 	return event.MaskCardNumbers(cell)

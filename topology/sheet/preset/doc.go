@@ -1,5 +1,5 @@
 // Package preset recognizes the files that shop systems, marketplaces and payment providers export, and returns the
-// mappings that read them. Package detect calls it before it guesses. Each export is one YAML file under exports/.
+// mappings that read them. Package guess calls it before it guesses. Each export is one YAML file under exports/.
 // docs/import.md is the manual, and docs/contributing.md explains how to add one.
 //
 //	preset.go     recognizing an export, its mappings and its notes
