@@ -3,6 +3,7 @@ package main
 import (
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -73,5 +74,30 @@ sources:
 	_, out, _ := inProcess(t, "replay", "--dry-run", "--config", config, file)
 	if !strings.Contains(out, "have no type") || !strings.HasSuffix(out, "unused fields: Note\n") {
 		t.Error(out)
+	}
+}
+
+func TestReplayOfAnExportPrintsCommandsThatReadIt(t *testing.T) {
+	for name, text := range map[string]string{
+		"orders.csv": "Order,Date,Total,Currency\n1,2026-01-31,10.50,EUR\n2,2026-01-31,4.00,EUR\n",
+		"orders.json": `{"orders":[{"order_id":1,"date":"2026-01-31","total":10.50,"currency":"EUR"},
+			{"order_id":2,"date":"2026-01-31","total":4.25,"currency":"EUR"}]}`,
+	} {
+		t.Chdir(t.TempDir())
+		if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		code, out, errs := inProcess(t, "replay", "--dry-run", name)
+		if code != exitFailed || !strings.Contains(errs, "the input has 2 orders") {
+			t.Fatalf("%s: %d: %s%s", name, code, out, errs)
+		}
+
+		for _, match := range regexp.MustCompile(`(?m)^ +weir ((connect|replay) .*)$`).FindAllStringSubmatch(errs, -1) {
+			args := strings.Fields(strings.Replace(match[1], "replay", "replay --dry-run", 1))
+			code, out, errs = inProcess(t, args...)
+		}
+		if code != 0 || !strings.Contains(out, "would send 2 events") {
+			t.Errorf("%s: %d: %s%s", name, code, out, errs)
+		}
 	}
 }

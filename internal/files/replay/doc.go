@@ -4,5 +4,6 @@
 //	files.go     opens files, and merges their events by time
 //	parser.go    assigns each record to a source topic, counts the refused ones, and warns of missing fields
 //	replay.go    sends the events, at the speed that the settings ask for
+//	exports.go   says how to load a file that turns out to be an export
 //	progress.go  shows how far that is
 package replay

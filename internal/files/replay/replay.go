@@ -45,7 +45,11 @@ func Run(ctx context.Context, e *env.Env, files []string) error {
 		return errors.Join(err, finish())
 	}
 	err = r.files(ctx, e.Stdin, files, NewProgress(e.Stderr, total))
-	switch err = cmp.Or(err, finish(), r.tell(e.Stdout)); {
+	err = cmp.Or(err, finish(), r.tell(e.Stdout))
+	if r.Taken == 0 && r.Tables == nil && (err != nil || r.refused > 0) {
+		err = cmp.Or(explainExports(ctx, e, files), err)
+	}
+	switch {
 	case err != nil:
 		return err
 	case ctx.Err() != nil:
