@@ -23,17 +23,23 @@ func count(o *table.Order, c *change, in *Input, out *Output) {
 		o.NextDueMs = unplacedDue(o, in)
 		return
 	}
-	for _, e := range o.Entries {
-		if !e.Counted {
-			contribute(o, e, orderID, in, out)
-		}
-	}
-	changeStages(o, stages(o), out)
+	countChanged(o, orderID, in, out)
 	var before []*table.Finding
 	if i := slices.IndexFunc(out.stood, func(s stood) bool { return s.order == o }); i >= 0 {
 		before = out.stood[i].findings
 	}
 	rejudge(o, orderID, in, before, out)
+}
+
+// countChanged counts an order's new and retracted events, and its funnel stages. It skips the events that were
+// archived as not counted: an upgrade does that if another row counts them.
+func countChanged(o *table.Order, orderID string, in *Input, out *Output) {
+	for _, e := range o.Entries {
+		if !e.Counted && (!wasArchived(e) || out.earlierState(e) != nil) {
+			contribute(o, e, orderID, in, out)
+		}
+	}
+	changeStages(o, stages(o), out)
 }
 
 // contribute counts an event, unless it is undone. Once the order is known, only what tells entities apart stays of the

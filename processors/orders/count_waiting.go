@@ -81,7 +81,7 @@ func enterTotals(row *table.Order, in *Input, out *Output) {
 	}
 }
 
-// leaveTotals takes back what enterTotals has added. It comes first in a step, so no phase needs to know of it.
+// leaveTotals takes back what enterTotals has added. Call it before any change to a row that has no order.
 func leaveTotals(row *table.Order, out *Output) {
 	if row.Created || !slices.ContainsFunc(row.Entries, (*table.Entry).GetInTotals) {
 		return

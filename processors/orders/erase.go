@@ -272,7 +272,12 @@ func anonymize(o *table.Order, ev *event.Event, pseudonym string) {
 func stripOrder(row *table.Order) {
 	row.Client, row.ShippingAddressHash, row.ShippingDoorHash = nil, "", ""
 	stripFreeText(row)
-	for _, e := range row.Entries {
+	anonymizeEntries(row.Entries)
+}
+
+// anonymizeEntries is like stripEntry for each of the events, and also removes their payers.
+func anonymizeEntries(entries []*table.Entry) {
+	for _, e := range entries {
 		e.CustomerId, e.EmailHash = "", ""
 		stripEntry(e)
 	}

@@ -220,9 +220,11 @@ func extendsID(e *table.Entry, ev *event.Event) bool {
 	return has(e, provider.MayLackTime) && strings.HasPrefix(ev.ID, e.EventId+":")
 }
 
-// isOtherRefund reports whether only their event ids tell two refunds apart, and do. That is so if neither has a refund
-// id, unless they are from two exports, and if earlier versions stored a provider's refund without its id. See
-// undoResent for the limit.
+// isOtherRefund reports whether ev and e are two refunds, although only their event ids differ. There are two cases:
+//
+//   - ev is a provider's refund, and an earlier version stored e without its refund id.
+//   - Neither has a refund id, and the event ids are the shop's own. If e is imported, ev must be from the same export.
+//     undoResent drops the second refund if the payment can't cover both.
 func isOtherRefund(e *table.Entry, ev *event.Event) bool {
 	if ev.Type != event.PaymentRefunded || e.PartId != "" || e.EventId == ev.ID {
 		return false

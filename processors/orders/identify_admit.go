@@ -33,8 +33,8 @@ func admit(s *Settings, row *table.Order, in *Input, out *Output) bool {
 	case overflows(row, in):
 		return out.reject(Refused, fmt.Sprintf("the order's row would exceed the record size limit of %d bytes", maxRowBytes))
 	}
-	if expired := expiredTo(s, in); !row.Created && ev.ImportedAt == 0 && ev.At <= expired {
-		row.ImportedAtMs = max(row.ImportedAtMs, int64(expired.Add(oldOrdersStay)))
+	if !row.Created && isPastRetention(s, in) {
+		row.ImportedAtMs = max(row.ImportedAtMs, int64(expiredTo(s, in).Add(oldOrdersStay)))
 	}
 	return true
 }
@@ -43,14 +43,19 @@ func admit(s *Settings, row *table.Order, in *Input, out *Output) bool {
 // other orders of its day would be refused.
 const oldOrdersStay = 24 * time.Hour
 
+// isPastRetention reports whether an event is live, and so old that its order may have expired.
+func isPastRetention(s *Settings, in *Input) bool {
+	return in.Event.ImportedAt == 0 && in.Event.At <= expiredTo(s, in)
+}
+
 // repeatsExpired reports whether a live event may have been counted in a deleted order. Its age alone doesn't decide,
 // or its fate would depend on whether it arrives before the first watermark.
 func repeatsExpired(s *Settings, in *Input) bool {
 	ev := in.Event
-	if ev.ImportedAt != 0 || ev.At > expiredTo(s, in) {
+	if !isPastRetention(s, in) {
 		return false
 	}
-	return in.isReplay || whyNotImported(s, in) != "" || ev.Summary && hasDeletedBy(in, int64(ev.At))
+	return in.isReplay || in.hasShelf || whyNotImported(s, in) != "" || ev.Summary && hasDeletedBy(in, int64(ev.At))
 }
 
 // reject says why an event isn't admitted, and returns false.

@@ -69,10 +69,7 @@ func reassign(row *table.Order, fresh *table.Entry, update bool, out *Output) {
 	}
 	for o, entries := range moved {
 		if IsErased(o) {
-			for _, e := range entries {
-				e.CustomerId, e.EmailHash = "", ""
-				stripEntry(e)
-			}
+			anonymizeEntries(entries)
 		}
 		o.Entries = append(o.Entries, entries...)
 		sortEntries(o.Entries)

@@ -72,6 +72,14 @@ func (s *shard) settle(g *processor, p logic.Partition) error {
 	return s.archive.load(g, p, s.imports.row)
 }
 
+// prepare sets up the shard's input and output for a step without an event.
+func (s *shard) prepare(g *processor, p logic.Partition) {
+	rules := g.ruleSet()
+	s.in = Input{Watermark: p.Watermark(), Rules: rules, Record: Record{Partition: p.Number()}, Silent: silent(p),
+		Attributes: s.readsAttributes(rules), imports: s.imports.row, judgesImports: g.Settings.JudgesImports}
+	s.out.Reset()
+}
+
 // forgetEvents releases the most recent events. Their strings point into fetch buffers, and would keep those in memory.
 func (s *shard) forgetEvents() { s.open.inputs, s.in, s.out = nil, Input{}, Output{} }
 
@@ -235,9 +243,11 @@ func (g *processor) apply(p logic.Input, r *logic.Record, s *shard) error {
 	if in.wasErased, err = wasErased(p, ev); err != nil {
 		return err
 	}
-	if row, err = g.recall(p, s, r.Key, row, in); err != nil {
+	row, err = g.recall(p, s, r.Key, row, in)
+	if err != nil {
 		return err
-	} else if row == nil {
+	}
+	if row == nil {
 		p.Count(CounterDuplicates, 1)
 		return nil
 	}

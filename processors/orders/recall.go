@@ -15,8 +15,8 @@ import (
 // for it recalls that copy into its row. From there on it is an order like any other: the step recognizes repeated
 // events, every reader of the table sees the result, and the next expiry replaces its record in the archive.
 
-// Shelved returns an order's copy for the shelf: what Archived returns, and what the step needs to go on with it. That
-// is mostly the ids of its events and payments. Parcels' ids lead to an address, so only their hashes stay.
+// Shelved returns an order's copy for the shelf. It has the fields of Archived, and those that the step needs for later
+// events: mostly the ids of events and payments. A parcel's id leads to an address, so its events keep only a hash.
 func Shelved(o *table.Order, keepCustomer bool) *table.Order {
 	a := Archived(o, keepCustomer)
 	a.BillingCountry, a.ShippingCountry, a.ActiveAtMs = o.BillingCountry, o.ShippingCountry, o.ActiveAtMs
@@ -41,7 +41,7 @@ func Shelved(o *table.Order, keepCustomer bool) *table.Order {
 	return a
 }
 
-// markShelved gives the archive as the place of an archived order's events.
+// markShelved sets the topic of an archived order's events to the archive, which is how wasArchived recognizes them.
 func markShelved(a *table.Order) {
 	for _, e := range a.Entries {
 		if e.Topic != "" { // the serial of a parcel's topic
@@ -60,8 +60,8 @@ func wasArchived(e *table.Entry) bool {
 // IsRecalled reports whether an order has come back from the shelf. Its details are gone, so no rule judges it again.
 func IsRecalled(o *table.Order) bool { return o.Created && wasArchived(o.Creation()) }
 
-// isSettled reports whether an archived event lacks the ids that say how it relates to others. What it counts for then
-// stays as it was.
+// isSettled reports whether an archived event has lost its ids. Without them, the step can't match it with other
+// events, so it keeps its amount, and stays undone or not.
 func isSettled(e *table.Entry) bool { return e.EventId == "" && wasArchived(e) }
 
 // recalledFor returns which of the shelved orders with its id an event is for, or nil. The row has no order.
@@ -95,8 +95,9 @@ func recalledFor(s *Settings, shelf, row *table.Order, in *Input) *table.Order {
 	return o
 }
 
-// mayRepeatArchived reports whether an old event may be one that the order has without its id. Only the shelf has
-// those ids, so they are unknown for an order that has come from the archive itself.
+// mayRepeatArchived reports whether an event may repeat one that the order has without its id. The archive's topic
+// keeps no ids, so this concerns the orders that were copied from there to the shelf. The watermark alone can't rule
+// out a repeat: a rebuilt table reads old events again, and an upgrade archives recent ones.
 func mayRepeatArchived(s *Settings, o *table.Order, in *Input) bool {
 	ev, t := in.Event, in.Event.Type
 	if t == event.PaymentSummary {
@@ -104,7 +105,8 @@ func mayRepeatArchived(s *Settings, o *table.Order, in *Input) bool {
 	}
 	return IsRecalled(o) && slices.ContainsFunc(o.Entries, func(e *table.Entry) bool {
 		isUndated := t == event.PaymentRefunded && provider.TraitsOf(ev.ID, ev.PaymentID)&provider.FromState != 0
-		return e.IdHash == 0 && event.Type(e.Type) == t && (isUndated || ev.At <= expiredTo(s, in))
+		isOld := int64(ev.At) <= max(e.AtMs, int64(expiredTo(s, in)))
+		return e.IdHash == 0 && event.Type(e.Type) == t && (isUndated || isOld)
 	})
 }
 
@@ -113,8 +115,8 @@ func isRepeat(o *table.Order, ev *event.Event) bool {
 	return twinOf(o, ev) != nil || known(o, ev, idOf(ev))
 }
 
-// mayJoin reports whether an archived order can take over a row's events. It can't if an import's undo would replay
-// them without it, or if it has them already, as after a rebuild of the table.
+// mayJoin reports whether an archived order can take over a row's events. It can't if they are imported, because an
+// undo would replay them without the order. Nor can it if it already has one of them, as after a rebuild of the table.
 func mayJoin(o, row *table.Order) bool {
 	return !row.Created && len(row.Provenance.GetImports())+len(row.Provenance.GetJournal()) == 0 &&
 		!slices.ContainsFunc(row.Entries, func(e *table.Entry) bool {
@@ -130,9 +132,14 @@ func stepRecall(o, row *table.Order, orderID string, in *Input, out *Output) {
 		return
 	}
 	out.Waiting = -int(Uncounted(row))
+	leaveTotals(row, out)
 	takeBackAll(row, out)
+
 	for _, e := range row.Entries {
 		e.Attributes = slices.DeleteFunc(e.Attributes, func(a *table.Attribute) bool { return !IsArchivedField(a.Name) })
+	}
+	if IsErased(o) {
+		anonymizeEntries(row.Entries)
 	}
 	o.Entries, o.Labels = append(o.Entries, row.Entries...), append(o.Labels, row.Labels...)
 	o.LastAtMs = max(o.LastAtMs, row.LastAtMs)
@@ -140,16 +147,12 @@ func stepRecall(o, row *table.Order, orderID string, in *Input, out *Output) {
 	sortEntries(o.Labels)
 
 	retractOutdated(o, new(change), out)
-	for _, e := range o.Entries {
-		if !e.Counted {
-			contribute(o, e, orderID, in, out)
-		}
-	}
-	changeStages(o, stages(o), out)
+	countChanged(o, orderID, in, out)
 }
 
-// keepArchived strips from an event what the archive has removed from its order. Otherwise those facts would look new,
-// and the order would be retracted from metrics under labels that it was never counted with.
+// keepArchived removes the fields that the archive doesn't keep from an event of a recalled order. The order has lost
+// its own values for them, so the event's would look new. The step would then recount the order, and subtract it from
+// the wrong series.
 func keepArchived(o *table.Order, ev *event.Event) {
 	if !IsRecalled(o) {
 		return

@@ -110,20 +110,122 @@ func TestNewOrderWithAnArchivedIDStartsAfresh(t *testing.T) {
 	s.expectOrder("ann in DE: 2000 paid, 400 refunded, 5 events")
 }
 
-// An earlier version has archived the order, so the shelf gets it without the ids of its events.
-func TestOrderFromTheArchiveTakesOverItsRefund(t *testing.T) {
-	old := shopWithArchivedOrder(t, sim.Config{})
-	s := newArchivingShop(t, sim.Config{}, old.running.Archive)
-	s.play("2026-01-19T12:00 payment.refunded o1 amount=5.00 EUR payment=p1 id=late", "2026-01-20")
+// shelveFrom sends a shop the other one's archive, so its shelf gets those orders without the ids of their events.
+func (s *archivingShop) shelveFrom(old *archivingShop) {
 	for _, r := range old.cluster.Records(topology.Archive) {
 		if id, o, _ := ParseArchived([]byte(r.Key), r.Value); o != nil {
 			s.cluster.Produce(sim.Record{Topic: topology.Forwarded, Key: id, Value: EncodeShelve(r.Value)})
 		}
 	}
-	s.play("", "2026-01-21")
+	s.must(s.cluster.Settle())
+}
+
+func TestOrderFromTheArchiveTakesOverItsRefund(t *testing.T) {
+	old := shopWithArchivedOrder(t, sim.Config{})
+	s := newArchivingShop(t, sim.Config{}, old.running.Archive)
+	s.play("2026-01-19T12:00 payment.refunded o1 amount=5.00 EUR payment=p1 id=late", "2026-01-20")
+	s.shelveFrom(old)
 	s.expectOrder("ann in DE: 2000 paid, 600 refunded, 5 events")
 	s.play(soldInJanuary[:strings.LastIndexByte(soldInJanuary, '\n')], "2026-01-22")
 	s.expectOrder("ann in DE: 2000 paid, 600 refunded, 5 events")
+}
+
+func TestRebuiltTableCountsAnArchivedOrdersEventsOnce(t *testing.T) {
+	old := shopWithArchivedOrder(t, sim.Config{})
+	s := newArchivingShop(t, sim.Config{}, old.running.Archive)
+	s.shelveFrom(old)
+	s.play(soldInJanuary, "2026-01-02")
+	s.expectOrder("ann in DE: 2000 paid, 100 refunded, 4 events")
+}
+
+// Such a table doesn't know on which days it has deleted orders.
+func TestRebuiltTableRefusesAnOldRepeatOfAnArchivedOrder(t *testing.T) {
+	old := shopWithArchivedOrder(t, sim.Config{})
+	s := newArchivingShop(t, sim.Config{}, old.running.Archive)
+	s.play("", "2026-01-20")
+	s.shelveFrom(old)
+	s.play(soldInJanuary, "2026-01-20")
+	s.expectOrder("none")
+	if n := len(s.cluster.Records(topology.DeadLetters)); n != 4 {
+		t.Errorf("%d events were refused, want 4", n)
+	}
+}
+
+func TestArchivedOrdersRepeatedEventsStayOutOfANewOrderWithItsID(t *testing.T) {
+	s := shopWithArchivedOrder(t, sim.Config{})
+	s.play("2026-01-20T12:00 order.created o1 customer=bob total=7.00 EUR country=FR", "2026-01-21")
+	s.play("2026-01-01T13:00 payment.refunded o1 amount=1.00 EUR payment=p1 id=first", "2026-01-22")
+	s.expectOrder("bob in FR: 0 paid, 0 refunded, 1 events")
+}
+
+// paidOrder returns an order that has been paid with p1.
+func paidOrder(t *testing.T) *table.Order {
+	s := newShop(t)
+	s.send(created("e1", noon, 2000))
+	s.send(payment(event.PaymentCaptured, "e2", noon+1000, "p1", 2000))
+	return &s.row
+}
+
+// fromArchive returns an order as the shelf has it if it has come from the archive itself.
+func fromArchive(o *table.Order) *table.Order {
+	a := Archived(o.CloneVT(), true)
+	markShelved(a)
+	return a
+}
+
+func TestRecallMovesARefundThatIsStillWaiting(t *testing.T) {
+	s, o := newShop(t), fromArchive(paidOrder(t))
+	s.send(payment(event.PaymentRefunded, "e3", noon+200*day, "p1", 500))
+	s.out.Reset()
+	stepRecall(o, &s.row, "o1", new(Input), &s.out)
+	s.expect("contributions", s.subsets(), "-totals+all")
+	s.expect("still waits", o.Entries[2].InTotals, false)
+}
+
+func TestRecallAddsNoPersonalDataToAnErasedOrder(t *testing.T) {
+	s, o := newShop(t), fromArchive(paidOrder(t))
+	EraseArchived(&erasure.Request{Customer: "c1", Stand: pseudonymOf("o1")}, o)
+	refund := payment(event.PaymentRefunded, "e3", noon+200*day, "p1", 500)
+	refund.CustomerID, refund.EmailHash, refund.Card.Fingerprint, refund.Client.IP = "c1", "hash", "fp_1", "192.0.2.1"
+	s.send(refund)
+	stepRecall(o, &s.row, "o1", new(Input), new(Output))
+	s.expect("personal values", strings.Join(Traces(o), " "), "")
+}
+
+// An upgrade archives an event as not counted if the new installation has it without its order.
+func TestRecallDoesNotCountWhatAnUpgradeHasCountedElsewhere(t *testing.T) {
+	s, o := newShop(t), fromArchive(paidOrder(t))
+	o.Entries[1].Counted = false
+	s.expect("error", s.row.UnmarshalVT(mustEncode(o.MarshalVT())), nil)
+	s.send(payment(event.PaymentRefunded, "e3", noon+200*day, "p1", 500))
+	s.expect("contributions", s.subsets(), "+all")
+	s.expect("the capture counts", s.row.Entries[1].Counted, false)
+}
+
+func TestRecallDoesNotApplyTheDeletionOfAnotherOrder(t *testing.T) {
+	s := newShop(t)
+	s.send(created("woocommerce:40:created", noon, 2000))
+	s.send(event.Event{ID: "woocommerce:32:deleted:1", Type: event.OrderDeleted, At: noon + day})
+	s.expect("deleted at", s.row.DeletedAtMs(), int64(0))
+	expectRecallChangesNothing(t, &s.row)
+}
+
+// expectRecallChangesNothing checks that a row's events count for the same after a recall as before.
+func expectRecallChangesNothing(t *testing.T, row *table.Order) {
+	t.Helper()
+	if !row.Created {
+		return
+	}
+
+	for from, o := range map[string]*table.Order{"shelf": Shelved(row.CloneVT(), true), "archive": fromArchive(row)} {
+		was := o.CloneVT()
+		retractOutdated(o, new(change), new(Output))
+		for i, e := range o.Entries {
+			if before := was.Entries[i]; e.Undone != before.Undone || e.AmountMinor != before.AmountMinor {
+				t.Fatalf("a recall from the %s turns %v\ninto %v\nin %v", from, before, e, row)
+			}
+		}
+	}
 }
 
 func TestShelfKeepsNoMoreThanTheArchiveAllows(t *testing.T) {

@@ -105,8 +105,8 @@ func isUnnamedRefund(e *table.Entry) bool {
 		provider.NameOf(e.EventId) == ""
 }
 
-// undoResent undoes such a refund if an earlier one has the same time and amount, and their payment hasn't captured
-// enough for both. It can then only be that refund again, under a new event id.
+// undoResent undoes an unnamed refund if an earlier one has the same time and amount, and their payment hasn't captured
+// enough for both. It must then be the same refund, sent again under a new event id.
 func undoResent(entries []*table.Entry, effects []effect) {
 	for i, e := range entries {
 		if i == 0 || entries[i-1].AtMs != e.AtMs || !isUnnamedRefund(e) {
@@ -314,6 +314,9 @@ func undoDeleted(row *table.Order, effects []effect, out *Output) {
 				standing = i
 			}
 		case event.OrderRestored:
+			if isSettled(e) && (standing < 0 || isSettled(row.Entries[standing])) {
+				continue
+			}
 			if effects[i].undone = standing < 0 || !isAbout(row, e); !effects[i].undone {
 				effects[standing].undone, standing = true, -1
 			}
@@ -325,7 +328,8 @@ func undoDeleted(row *table.Order, effects []effect, out *Output) {
 	for i := 0; standing >= 0 && i < len(effects); i++ {
 		e := row.Entries[i]
 		// An import that replaces a payment's own order has the same money in the shop's.
-		isKept := isFromProcessor(e) && !(e.Imported && isFromExport(row.Entries[standing]))
+		isKept := isFromProcessor(e) && !(e.Imported && isFromExport(row.Entries[standing])) ||
+			isSettled(e) && isSettled(row.Entries[standing])
 		if t := event.Type(e.Type); (t == event.PaymentCaptured || t == event.PaymentRefunded) && !isKept {
 			effects[i].undone = true
 		}
@@ -334,6 +338,9 @@ func undoDeleted(row *table.Order, effects []effect, out *Output) {
 
 // deletes reports whether a deletion applies to the order, unless an order.restored follows.
 func deletes(row *table.Order, deletion *table.Entry) bool {
+	if isSettled(deletion) {
+		return !deletion.Undone
+	}
 	if marksEmptied(deletion) {
 		return isEmptied(row)
 	}

@@ -63,7 +63,8 @@ func shelve(p logic.Partition, id string, o *table.Order) error {
 	return writeShelf(p, id, orders)
 }
 
-// dropErased removes a customer whose erasure is under way. That may have passed the shelf, but not the order's row.
+// dropErased removes an order's customer if they have been erased. An erasure scans the shelf before the orders, so it
+// would miss an order that expires in between.
 func dropErased(p logic.Partition, o *table.Order) error {
 	anybody := func(string) bool { return true }
 	placed := event.Event{At: event.UnixMilli(o.CreatedAtMs), SnapshotAt: event.UnixMilli(o.CreatedAtMs),
@@ -80,15 +81,24 @@ func createdWith(o *table.Order) func(*table.Order) bool {
 }
 
 // recall brings back the archived order that the current event is for, if there is one. It returns the row to apply the
-// event to, or nil if that order already has the event.
+// event to, or nil if an archived order already has the event.
 func (g *processor) recall(p logic.Partition, s *shard, id string, row *table.Order, in *Input) (*table.Order, error) {
-	if row.Created || g.Archive == nil {
+	if g.Archive == nil || row.Created && !isPastRetention(&g.Settings, in) {
 		return row, nil
 	}
 	shelf, err := readShelf(p, id)
 	if shelf == nil {
 		return row, err
 	}
+	in.hasShelf = true
+
+	if row.Created {
+		if known(shelf, in.Event, idOf(in.Event)) {
+			return nil, nil
+		}
+		return row, nil
+	}
+
 	o := recalledFor(&g.Settings, shelf, row, in)
 	switch {
 	case o == nil || !mayJoin(o, row):
@@ -108,12 +118,11 @@ const recalledStay = 7 * 24 * time.Hour
 // restore writes a shelved order to its row, together with the events that the row has.
 func (g *processor) restore(p logic.Partition, s *shard, id string, o, row *table.Order) error {
 	o.Earlier = nil
-	// An old event wouldn't keep the row, and the lake would miss it. So it stays like an import with a few days left.
+	// If the event is old, the row would expire at once, before the Parquet sink has read it. The time of an import
+	// postpones that, so this sets one that leaves recalledStay.
 	o.ImportedAtMs = max(o.ImportedAtMs, int64(p.Watermark().Add(min(0, recalledStay-g.Settings.Retention))))
-	s.in = Input{Watermark: p.Watermark(), Rules: g.ruleSet(), Record: Record{Partition: p.Number()}, Silent: silent(p),
-		imports: s.imports.row, judgesImports: g.Settings.JudgesImports}
-	s.in.Attributes = s.readsAttributes(s.in.Rules)
-	s.out.Reset()
+
+	s.prepare(g, p)
 	stepRecall(o, row, id, &s.in, &s.out)
 	if s.out.Waiting != 0 {
 		p.Count(CounterWaiting, int64(s.out.Waiting))
@@ -135,7 +144,8 @@ func (g *processor) isShelve(r *logic.Record) bool {
 	return r.Topic == g.forwarded && bytes.HasPrefix(r.Value, shelvePrefix)
 }
 
-// applyShelve processes such a record. Refunds and disputes that have come without the order now get it.
+// applyShelve puts the order of such a record on the shelf. If refunds or disputes have arrived without that order, it
+// recalls the order for them.
 func (g *processor) applyShelve(p logic.Input, r *logic.Record, s *shard) error {
 	o := new(table.Order)
 	if o.UnmarshalVT(r.Value[len(shelvePrefix):]) != nil || o.Creation() == nil || logic.IsReserved(r.Key) {

@@ -46,9 +46,8 @@ func (g *processor) applyStatus(p logic.Input, r *logic.Record, s *shard) error 
 	if err != nil {
 		return err
 	}
-	s.in = Input{Watermark: p.Watermark(), Rules: g.ruleSet(), Record: Record{Partition: p.Number()}, Silent: silent(p),
-		imports: s.imports.row, reused: len(row.Earlier) > 0, judgesImports: g.Settings.JudgesImports}
-	s.out.Reset()
+	s.prepare(g, p)
+	s.in.reused = len(row.Earlier) > 0
 	if !stepStatus(row, r.Key, &sent, &s.in, &s.out) {
 		return nil
 	}

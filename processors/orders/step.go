@@ -99,6 +99,7 @@ type Input struct {
 	wasErased     bool           // the event's customer has been erased since it happened
 	isPlaced      bool           // the aliases group has chosen the event's order
 	isReplay      bool           // the event comes from the row's journal
+	hasShelf      bool           // an archived order has the event's order id; see processor.recall
 }
 
 // Contribution is something that metrics count.

@@ -223,6 +223,7 @@ func inAnyOrder(t *testing.T, rng *rand.Rand, in Input, events []event.Event) *b
 		order[i] = i
 	}
 	want := keepBooks(t, in, events, order)
+	expectRecallChangesNothing(t, &want.row)
 	filled := map[string]int64{}
 	recount(&want.row, func(f *metric.Facts) { filled[factsKey(f)]++ })
 	if !maps.Equal(filled, want.counted) {

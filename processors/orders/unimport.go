@@ -168,9 +168,7 @@ func (g *processor) undoBatch(p logic.Partition, u *table.Undo, budget *undoBudg
 // undoRow returns a row without the import, and sends what follows from that.
 func (g *processor) undoRow(p logic.Partition, key string, old *table.Order, u *table.Undo) (*table.Order, error) {
 	s := g.shard(p.Number())
-	s.in = Input{Watermark: p.Watermark(), Rules: g.rules, Record: Record{Partition: p.Number()}, Silent: silent(p),
-		Attributes: s.readsAttributes(g.rules), imports: s.imports.row, judgesImports: g.Settings.JudgesImports}
-	s.out.Reset()
+	s.prepare(g, p)
 	row, err := stepUndo(old, key, u, &s.in, &s.out, func(f *metric.Facts, sign int64) { s.counting.add(key, f, sign) })
 	if err != nil {
 		g.Logger.Error("cannot undo an import in an order", "order", key, "import", u.ImportId, "error", err)
