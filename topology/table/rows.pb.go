@@ -1965,15 +1965,14 @@ type Cell struct {
 	// from the window's start, its count and its sum.
 	Subtotals []int64 `protobuf:"zigzag64,17,rep,packed,name=subtotals,proto3" json:"subtotals,omitempty"`
 	RebuiltMs int64   `protobuf:"varint,18,opt,name=rebuilt_ms,json=rebuiltMs,proto3" json:"rebuilt_ms,omitempty"` // of a delta: the Marks.rebuilt_ms of the metrics table that it is meant for
-	// Of a delta: what an undone import had added to a sketch. It is subtracted after the other fields are merged, so it
-	// must come after the deltas that added it. Earlier versions ignore it.
+	// Of a delta: what an undone import or a reopened session had added. It is subtracted after the other fields are
+	// merged, so it must come after the deltas that added it. Earlier versions ignore it.
 	Undone *Cell `protobuf:"bytes,19,opt,name=undone,proto3" json:"undone,omitempty"`
 	// The number of events less count, which shows when an undo leaves none. It is positive for sessions of several
 	// events, and negative where a distinct count has taken an event again.
-	ExtraEvents     int64 `protobuf:"zigzag64,20,opt,name=extra_events,json=extraEvents,proto3" json:"extra_events,omitempty"`
-	HasUndoneValues bool  `protobuf:"varint,21,opt,name=has_undone_values,json=hasUndoneValues,proto3" json:"has_undone_values,omitempty"` // distinct may have values of an undone import, so count is its upper limit
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	ExtraEvents   int64 `protobuf:"zigzag64,20,opt,name=extra_events,json=extraEvents,proto3" json:"extra_events,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Cell) Reset() {
@@ -2141,13 +2140,6 @@ func (x *Cell) GetExtraEvents() int64 {
 		return x.ExtraEvents
 	}
 	return 0
-}
-
-func (x *Cell) GetHasUndoneValues() bool {
-	if x != nil {
-		return x.HasUndoneValues
-	}
-	return false
 }
 
 // Definitions is the reserved row "\x00definitions" of weir-metrics-table: the metrics as the partition has known them.
@@ -5160,7 +5152,7 @@ const file_rows_proto_rawDesc = "" +
 	"\x05last4\x18\x03 \x01(\tR\x05last4\x12\x18\n" +
 	"\acountry\x18\x04 \x01(\tR\acountry\x12\x18\n" +
 	"\afunding\x18\x05 \x01(\tR\afunding\x12\x14\n" +
-	"\x05brand\x18\x06 \x01(\tR\x05brand\"\xfb\x04\n" +
+	"\x05brand\x18\x06 \x01(\tR\x05brand\"\xd5\x04\n" +
 	"\x04Cell\x12\x14\n" +
 	"\x05count\x18\x01 \x01(\x12R\x05count\x12\x10\n" +
 	"\x03sum\x18\x02 \x01(\x12R\x03sum\x12\x10\n" +
@@ -5184,8 +5176,7 @@ const file_rows_proto_rawDesc = "" +
 	"\n" +
 	"rebuilt_ms\x18\x12 \x01(\x03R\trebuiltMs\x12(\n" +
 	"\x06undone\x18\x13 \x01(\v2\x10.weir.table.CellR\x06undone\x12!\n" +
-	"\fextra_events\x18\x14 \x01(\x12R\vextraEvents\x12*\n" +
-	"\x11has_undone_values\x18\x15 \x01(\bR\x0fhasUndoneValues\"E\n" +
+	"\fextra_events\x18\x14 \x01(\x12R\vextraEventsJ\x04\b\x15\x10\x16\"E\n" +
 	"\vDefinitions\x126\n" +
 	"\ametrics\x18\x01 \x03(\v2\x1c.weir.table.MetricDefinitionR\ametrics\"\xe2\x01\n" +
 	"\x10MetricDefinition\x12\x16\n" +

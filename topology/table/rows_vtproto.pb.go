@@ -565,7 +565,6 @@ func (m *Cell) CloneVT() *Cell {
 	r.RebuiltMs = m.RebuiltMs
 	r.Undone = m.Undone.CloneVT()
 	r.ExtraEvents = m.ExtraEvents
-	r.HasUndoneValues = m.HasUndoneValues
 	if rhs := m.Distinct; rhs != nil {
 		tmpBytes := make([]byte, len(rhs))
 		copy(tmpBytes, rhs)
@@ -2587,9 +2586,6 @@ func (this *Cell) EqualVT(that *Cell) bool {
 		return false
 	}
 	if this.ExtraEvents != that.ExtraEvents {
-		return false
-	}
-	if this.HasUndoneValues != that.HasUndoneValues {
 		return false
 	}
 	return string(this.unknownFields) == string(that.unknownFields)
@@ -6065,18 +6061,6 @@ func (m *Cell) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
-	}
-	if m.HasUndoneValues {
-		i--
-		if m.HasUndoneValues {
-			dAtA[i] = 1
-		} else {
-			dAtA[i] = 0
-		}
-		i--
-		dAtA[i] = 0x1
-		i--
-		dAtA[i] = 0xa8
 	}
 	if m.ExtraEvents != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64((uint64(m.ExtraEvents)<<1)^uint64((m.ExtraEvents>>63))))
@@ -9963,9 +9947,6 @@ func (m *Cell) SizeVT() (n int) {
 	}
 	if m.ExtraEvents != 0 {
 		n += 2 + protohelpers.SizeOfZigzag(uint64(m.ExtraEvents))
-	}
-	if m.HasUndoneValues {
-		n += 3
 	}
 	n += len(m.unknownFields)
 	return n
@@ -17303,26 +17284,6 @@ func (m *Cell) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
 			}
 			v = (v >> 1) ^ uint64((int64(v&1)<<63)>>63)
 			m.ExtraEvents = int64(v)
-		case 21:
-			if wireType != 0 {
-				return fmt.Errorf("proto: wrong wireType = %d for field HasUndoneValues", wireType)
-			}
-			var v int
-			for shift := uint(0); ; shift += 7 {
-				if shift >= 64 {
-					return protohelpers.ErrIntOverflow
-				}
-				if iNdEx >= l {
-					return io.ErrUnexpectedEOF
-				}
-				b := dAtA[iNdEx]
-				iNdEx++
-				v |= int(b&0x7F) << shift
-				if b < 0x80 {
-					break
-				}
-			}
-			m.HasUndoneValues = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -31376,26 +31337,6 @@ func (m *Cell) unmarshalVTUnsafeDepth(dAtA []byte, dEpTh int) error {
 			}
 			v = (v >> 1) ^ uint64((int64(v&1)<<63)>>63)
 			m.ExtraEvents = int64(v)
-		case 21:
-			if wireType != 0 {
-				return fmt.Errorf("proto: wrong wireType = %d for field HasUndoneValues", wireType)
-			}
-			var v int
-			for shift := uint(0); ; shift += 7 {
-				if shift >= 64 {
-					return protohelpers.ErrIntOverflow
-				}
-				if iNdEx >= l {
-					return io.ErrUnexpectedEOF
-				}
-				b := dAtA[iNdEx]
-				iNdEx++
-				v |= int(b&0x7F) << shift
-				if b < 0x80 {
-					break
-				}
-			}
-			m.HasUndoneValues = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
