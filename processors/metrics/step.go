@@ -65,7 +65,7 @@ type Output struct {
 	Late        int64  // contributions that came too late, also where no row is left to count them
 	Revised     int64  // contributions that came after their window was final, and count
 	Deltas      []metric.Delta
-	Undone      []metric.Delta // what sessions had added that a late event has joined, or an undo has removed
+	Undone      []metric.Delta // to subtract, for sessions that were reopened or undone
 }
 
 // Reset makes o ready for the next Step.
@@ -147,7 +147,7 @@ func Step(set *metric.Set, row *table.Cell, isNew bool, in *Input, out *Output) 
 	if in.Delta.Undone != nil && m.Session != nil {
 		out.Undone = appendSessionDeltas(out.Undone, m, shape, metric.UndoSessions(row, in.Delta.Undone.Sessions))
 	}
-	if len(reopened) > 0 { // with the timer, they would be missing for a transaction
+	if len(reopened) > 0 { // don't wait for the timer, or the count would drop for one transaction
 		closeSessions(m, shape, row, in, out)
 	}
 	if row.Count == 0 && row.Sum == 0 { // subtotals don't cancel out if the shop's zone has changed in between

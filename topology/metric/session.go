@@ -11,14 +11,15 @@ import (
 	"weir/topology/window"
 )
 
-// A metric with sessions has two sorts of rows. One row a shopper (METRIC/session-30m/1970-01-01T00:00:00Z/SHOPPER) keeps the
-// open sessions; it grows by deltas that hold sessions of single events. When the watermark has passed a session's end by more than
-// the gap, CloseSessions marks it as counted, and SessionDelta tells what to add to the metric's ordinary rows, in the
-// windows in which the session ended. The row keeps it for the metric's grace, so that ReopenSessions can take it back
-// if a late event joins it.
+// A metric with sessions has two kinds of rows. Each shopper has one with their sessions, under the key
+// METRIC/session-30m/1970-01-01T00:00:00Z/SHOPPER. The metric's ordinary rows count the sessions that have ended.
+//
+// A session ends when the watermark is more than the gap past its last event. CloseSessions then marks it as counted,
+// and SessionDelta returns what it adds to the ordinary rows. The shopper's row keeps it for the metric's grace. If a
+// late event joins it in that time, ReopenSessions takes it back, and it is counted again with that event.
 
-// shopper is what one shopper did since the last drain, in spans that no pause longer than the gap divides. Spans may touch each
-// other: MergeSessions joins them when they are drained.
+// shopper holds one shopper's events since the last drain, as spans in which no pause is longer than the gap. Spans may
+// touch each other; MergeSessions joins them when they are drained.
 type shopper struct{ spans []span }
 
 type span struct {
@@ -106,8 +107,8 @@ func compareSessions(a, b *table.Session) int {
 // maxCountedSessions limits the sessions that a shopper's row keeps for late events, because it is one Kafka record.
 const maxCountedSessions = 1000
 
-// CloseSessions marks the open sessions that only a late event can still join as counted, and returns them. It drops
-// the counted ones whose grace has passed.
+// CloseSessions marks the sessions that have ended by the watermark as counted, and returns those that weren't yet. It
+// drops the counted ones whose grace has passed.
 func CloseSessions(cell *table.Cell, watermark event.UnixMilli, gap, grace time.Duration) (closed []*table.Session) {
 	kept := cell.Sessions[:0:0]
 	for i, s := range cell.Sessions {
@@ -122,8 +123,8 @@ func CloseSessions(cell *table.Cell, watermark event.UnixMilli, gap, grace time.
 	return closed
 }
 
-// ReopenSessions opens the counted sessions that a delta joins or undoes, and returns them as they were counted. Call
-// it before the delta is merged.
+// ReopenSessions reopens the counted sessions that a delta extends or undoes. It returns copies of them, for the caller
+// to subtract from the metric. Call it before the delta is merged.
 func ReopenSessions(cell, delta *table.Cell, gap time.Duration) (counted []*table.Session) {
 	for _, s := range cell.Sessions {
 		touches := func(d *table.Session) bool {
@@ -137,7 +138,7 @@ func ReopenSessions(cell, delta *table.Cell, gap time.Duration) (counted []*tabl
 	return counted
 }
 
-// NextClose returns the least watermark at which CloseSessions changes the cell, and false if it has no session.
+// NextClose returns the earliest watermark at which CloseSessions changes the cell, and false if it has no session.
 func NextClose(cell *table.Cell, gap, grace time.Duration) (next event.UnixMilli, ok bool) {
 	for _, s := range cell.Sessions {
 		at := closes(s, gap)

@@ -8,7 +8,8 @@ import (
 	"weir/topology/table"
 )
 
-// subtract takes what an undone import had added out of a cell. A cell without other contributions becomes Empty.
+// subtract removes from a cell what an undone import or a reopened session had added. A cell without other
+// contributions becomes Empty.
 func subtract(c, undone *table.Cell) error {
 	// An undo may split sessions differently, or not know that an event was counted again. The events are the same.
 	events := c.Count + c.ExtraEvents - undone.Count - undone.ExtraEvents

@@ -12,10 +12,10 @@ import (
 	"weir/views/normal"
 )
 
-// factsTimeout limits the wait for the stored orders, because a check must not be late for the sake of a loss.
+// factsTimeout limits the wait for the stored orders, so that working out a loss never delays a check for long.
 const factsTimeout = 2 * time.Second
 
-// failure is the failed payments of an unpaid order that have one decline code.
+// failure summarizes an unpaid order's failed payments with one decline code.
 type failure struct {
 	order, code string
 	count       int64
@@ -28,9 +28,9 @@ type worth struct {
 	amount   float64
 }
 
-// failedWorth returns, by currency, what failing payments have cost: the amounts of the orders that had one and are
-// still unpaid, without card testers' and without the share that fails anyway. It reports false if the stored orders
-// can't tell, and for other kinds of incidents.
+// failedWorth returns what an incident of failing payments has cost, by currency. It adds up the orders that had a
+// failed payment and are still unpaid. It leaves out card testers' orders, and the share that fails on an ordinary day.
+// It reports false for other kinds of incidents, and if the stored orders are unavailable or have no amounts.
 func (k *checker) failedWorth(d *normal.Incident, until time.Time) (lost map[string]int64, isKnown bool) {
 	if k.Facts == nil || d.Kind != normal.Failing {
 		return nil, false
@@ -69,7 +69,7 @@ func (k *checker) readFailures(ctx context.Context, d *normal.Incident, until ti
 	return failures, err
 }
 
-// addOrderTotals gives the failures that came without an amount the total of their order.
+// addOrderTotals uses the order's total for each failure that has no amount.
 func (k *checker) addOrderTotals(ctx context.Context, failures []failure) error {
 	var ids []string
 	for _, f := range failures {
@@ -101,8 +101,8 @@ func is(field string, values ...string) facts.Condition {
 	return facts.Condition{Field: field, Operator: facts.Is, Values: values}
 }
 
-// withoutTesters leaves out as many failed payments of each decline code as look like card testing. Testers try many
-// cards on few or cheap orders, so theirs are taken to be those with the least money per attempt.
+// withoutTesters removes the failures that look like card testing. The detector only knows how many there are for each
+// decline code. Testers try many cards on a few cheap orders, so this removes those with the lowest amount per attempt.
 func withoutTesters(failures []failure, tested map[string]int64) (rest []failure) {
 	perAttempt := func(f failure) float64 { return f.amount / float64(f.count) }
 	slices.SortStableFunc(failures, func(a, b failure) int { return cmp.Compare(perAttempt(a), perAttempt(b)) })
@@ -118,8 +118,8 @@ func withoutTesters(failures []failure, tested map[string]int64) (rest []failure
 	return rest
 }
 
-// addUp returns a share of the orders' worth, by currency. Each order counts once, and one without an amount counts as
-// an average one. It reports false if there are orders, but none has an amount.
+// addUp returns the sum of the orders' amounts in each currency, multiplied by share. Each order counts once, and one
+// without an amount counts as an average order. It reports false if there are orders, but none has an amount.
 func addUp(failures []failure, share float64) (lost map[string]int64, isKnown bool) {
 	orders := map[string]worth{}
 	for _, f := range failures {

@@ -63,7 +63,7 @@ func (in *tracked) describeFailures(w span) float64 {
 	in.Failed, in.Of = int64(failed), int64(n)
 	in.Actual, in.Expected = divide(n-failed, n), 1-s.mean
 
-	w = s.untilLastFailure(w) // a quiet minute after it is no loss, and a busy one makes up for none
+	w = s.untilLastFailure(w) // sales after the last failure neither add to the loss nor reduce it
 	excess := s.gap(w)
 	in.Unusual = max(0, divide(excess, failed))
 	lost := s.missingCaptures(w)

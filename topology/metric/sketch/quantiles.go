@@ -270,8 +270,8 @@ func (r *reader) bins(list []bin) []bin {
 // RankSlack keeps a product such as 0.07 × 100, which is a little above 7 in floating point, from being rounded up.
 const RankSlack = 1 - 1e-12
 
-// Rank returns the index of a quantile among n sorted values: that of the first value which at least this share of
-// them doesn't exceed. So the p99 of fewer than 100 values is the largest.
+// Rank returns the index of a quantile among n sorted values, by the nearest-rank method. So the p99 of fewer than 100
+// values is the largest.
 func Rank(quantile float64, n int) int {
 	return max(1, int(math.Ceil(quantile*float64(n)*RankSlack))) - 1
 }

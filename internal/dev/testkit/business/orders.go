@@ -69,7 +69,7 @@ func (b *Business) addOrder(s *Source, minute time.Time, isOld bool) {
 			cancelledAt: o.placedAt.Add(time.Hour)}
 		b.place(try)
 		o.serial++
-	} else if o.store != nil && !isOld { // the archive has no customers
+	} else if o.store != nil && !isOld { // only the buyers of recent orders come back
 		b.chooseBuyer(o)
 	}
 	b.place(o)
