@@ -40,6 +40,9 @@ func (k *checker) failedWorth(d *normal.Incident, until time.Time) (lost map[str
 
 	failures, err := k.readFailures(ctx, d, until)
 	if err == nil {
+		failures, err = k.withoutCaptured(ctx, failures, d.Since)
+	}
+	if err == nil {
 		err = k.addOrderTotals(ctx, failures)
 	}
 	if err != nil {
@@ -67,6 +70,20 @@ func (k *checker) readFailures(ctx context.Context, d *normal.Incident, until ti
 			worth: worth{g.Labels[2], g.Values[1]}})
 	}
 	return failures, err
+}
+
+// withoutCaptured removes the failures of unknown orders that have had a capture since the given time. Such an order
+// never counts as sold, although its customer has paid.
+func (k *checker) withoutCaptured(ctx context.Context, failures []failure, since time.Time) ([]failure, error) {
+	result, err := k.Facts(ctx, facts.Query{Table: facts.Events, Period: facts.Period{From: since.UnixMilli()},
+		Where: []facts.Condition{is("type", "payment.captured"), is("created", "false")}, By: []string{facts.OrderID},
+		Values: []facts.Value{{Name: "count", Function: facts.Count}}})
+
+	isPaid := map[string]bool{}
+	for _, g := range result.Groups {
+		isPaid[g.Labels[0]] = true
+	}
+	return slices.DeleteFunc(failures, func(f failure) bool { return isPaid[f.order] }), err
 }
 
 // addOrderTotals uses the order's total for each failure that has no amount.

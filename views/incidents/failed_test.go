@@ -54,6 +54,12 @@ func TestALossIsWhatTheFailedOrdersAreWorth(t *testing.T) {
 		"a customer pays after all": {func(c *checkouts, _ *normal.Incident) {
 			c.send(1, "payment.captured", "large", `"payment_id":"paid","method":"paypal","amount":"100.00"`)
 		}, "30.00 EUR"},
+		"a customer pays after all, in a shop that sends no orders": {func(c *checkouts, d *normal.Incident) {
+			d.Labels = map[string]string{"method": "card"}
+			c.fail(5, "lost", "7.00", down)
+			c.fail(5, "retried", "50.00", down)
+			c.send(1, "payment.captured", "retried", `"payment_id":"paid","method":"paypal","amount":"50.00"`)
+		}, "137.00 EUR"},
 		"failures elsewhere and before": {func(c *checkouts, _ *normal.Incident) {
 			c.place("german", "DE", "500.00")
 			c.fail(5, "german", "500.00", down)
