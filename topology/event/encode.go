@@ -12,6 +12,7 @@ func AppendJSON(dst []byte, e *Event) []byte {
 	w := writer{append(dst, '{')}
 	of := e.Type.stream()
 	w.text("id", e.ID)
+	w.text("id_source", e.IDSource)
 	w.text("type", e.Type.String())
 	w.time("time", e.At)
 	w.text("order_id", e.OrderID)

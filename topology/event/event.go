@@ -86,6 +86,8 @@ type Event struct {
 	At      UnixMilli
 	OrderID string
 	Store   string // which of the shop's stores the order belongs to
+	// IDSource names the sender, such as a CloudEvent's source, if ID is unique only among that sender's events.
+	IDSource string `json:",omitempty"`
 	// SnapshotAt is set if the event was read from the state of an order or payment, as it was at that time. Later
 	// snapshots repeat the event, possibly with other values.
 	SnapshotAt UnixMilli

@@ -9,6 +9,12 @@ var (
 	wPayment        = []byte(`{"event_id":"p-123456","event_type":"PaymentCaptured","payment_id":"pay-000123456","order_id":"ord-000123456","customer_id":"cust-004217","amount":259.97,"currency":"EUR","method":"card","card_fingerprint":"card-004217","country":"DE","status":"captured","timestamp":1767225602020}`)
 	wShipment       = []byte(`{"event_id":"s-123456","event_type":"ShipmentDispatched","shipment_id":"shp-000123456","order_id":"ord-000123456","carrier":"dhl","country":"DE","status":"dispatched","timestamp":1767225620020}`)
 	flatOrder       = []byte(`{"event_type":"OrderPlaced","order_id":"ord-000123456","user_id":"u-4217","amount":99.99,"timestamp":1700000000.123}`)
+
+	// These have no amount.
+	bareUpdate = []byte(`{"id":"evt-01J8Z6Q2K7X","type":"order.updated","time":"2026-01-01T00:00:40.125Z",` +
+		`"order_id":"ord-000123456","customer_id":"cust-004217","channel":"web","country":"DE"}`)
+	wideUpdate = []byte(string(bareUpdate[:len(bareUpdate)-1]) + `,"status":"packed","version":7,"gift":false,` +
+		`"updated_at":"2026-01-01T00:00:40Z","warehouse":{"id":4,"name":"Kassel"},"weight_grams":1250}`)
 )
 
 const benchClock UnixMilli = 1767225700000
@@ -34,6 +40,8 @@ func BenchmarkParse(b *testing.B) {
 		record []byte
 	}{
 		{"canonical", Canonical(), canonicalRecord},
+		{"update", Canonical(), bareUpdate},
+		{"update/unread", Canonical(), wideUpdate},
 		{"w/order", w, wOrder},
 		{"w/payment", w, wPayment},
 		{"w/shipment", w, wShipment},

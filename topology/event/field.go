@@ -105,6 +105,7 @@ const (
 	// Shops' events may have had members of these names before weir read them. They are in no FieldSet.
 	fieldStore
 	fieldNumber
+	fieldIDSource
 	fieldItemID
 	fieldItemDiscount
 	fieldItemIncludedTax
@@ -308,6 +309,8 @@ var fieldSpecs = [fields]fieldSpec{
 	fieldStore:  {"store", formText, withOrder},
 	fieldNumber: {"number", formText, ofOrders},
 
+	fieldIDSource: {"id_source", formText, everywhere},
+
 	fieldItemID:               {"items.id", formIdentity, ofOrderLines},
 	fieldItemDiscount:         {"items.discount", formPart, ofOrderLines},
 	fieldItemIncludedTax:      {"items.included_tax", formPart, ofOrderLines},
@@ -444,6 +447,8 @@ func (e *Event) detailText(f field) *string {
 		return &e.ImportID
 	case fieldStore:
 		return &e.Store
+	case fieldIDSource:
+		return &e.IDSource
 	case fieldNumber:
 		return &e.Number
 	case fieldCardBrand:

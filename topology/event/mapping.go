@@ -173,6 +173,7 @@ func compileRecord(m Mapping, attributes []Attribute, reads func(field) bool, li
 	p.unwraps = !slices.ContainsFunc(enveloped, func(name string) bool {
 		return p.root.names.find([]byte(name)) != nil
 	})
+	p.planMisnamed()
 	return p, nil
 }
 
@@ -358,6 +359,11 @@ func (c *compilation) field(f field) error {
 	}
 	if f == fieldItems {
 		return c.items(expression)
+	}
+	if f == fieldIDSource && !set && !isConstant && c.mapping.Defaults[f.String()] == "" {
+		if isImplied, err := c.implyIDSource(); isImplied || err != nil {
+			return err
+		}
 	}
 	tree := c.record
 	if f.ofItem() {

@@ -18,7 +18,14 @@ const (
 type cachedName struct {
 	name, mask    [nameBytes / 8]uint64
 	parent, child *node
-	size          int // length of name in bytes
+	size          int  // length of name in bytes
+	mayBeAmount   bool // it has no child, and mayHaveMisnamed hasn't ruled the name out
+}
+
+// unknownMember is a member that has no node.
+type unknownMember struct {
+	at     int         // where its name starts
+	cached *cachedName // may be nil
 }
 
 // nameCache holds the last few names seen at one position. It needs several entries because event types alternate.
@@ -41,15 +48,16 @@ func (u *nameCache) find(text *[nameBytes]byte, n *node) *cachedName {
 }
 
 // remember caches a member name, given as a text and its length, with the child of n that it resolves to. It replaces
-// the oldest entry.
-func (u *nameCache) remember(text *[nameBytes]byte, size int, n, child *node) {
+// the oldest entry, and returns it.
+func (u *nameCache) remember(text *[nameBytes]byte, size int, n, child *node) *cachedName {
 	m := &u.known[u.oldest]
 	u.oldest = (u.oldest + 1) % len(u.known)
-	m.parent, m.child, m.size = n, child, size
+	m.parent, m.child, m.size, m.mayBeAmount = n, child, size, child == nil
 	for i := range m.name {
 		m.mask[i] = 1<<(8*min(max(size-8*i, 0), 8)) - 1
 		m.name[i] = binary.LittleEndian.Uint64(text[8*i:]) & m.mask[i]
 	}
+	return m
 }
 
 // member reads the member name at index i. It returns the matching child of n, or nil if the mapping doesn't use the
@@ -60,6 +68,9 @@ func (w *walk) member(i int, n *node) (child *node, value int, fault jsonscan.Fa
 		cache = &w.cache[w.members]
 		w.members++
 		if m := cache.find((*[nameBytes]byte)(b[i:]), n); m != nil {
+			if m.mayBeAmount {
+				w.unknown = append(w.unknown, unknownMember{i, m})
+			}
 			return m.child, jsonscan.Space(b, i+m.size), jsonscan.OK
 		}
 	}
@@ -72,8 +83,12 @@ func (w *walk) member(i int, n *node) (child *node, value int, fault jsonscan.Fa
 		name = jsonscan.AppendUnescaped(nil, name)
 	}
 	child = n.names.find(name)
+	var cached *cachedName
 	if cache != nil && value-i <= nameBytes {
-		cache.remember((*[nameBytes]byte)(b[i:]), value-i, n, child)
+		cached = cache.remember((*[nameBytes]byte)(b[i:]), value-i, n, child)
+	}
+	if child == nil {
+		w.unknown = append(w.unknown, unknownMember{i, cached})
 	}
 	return child, value, jsonscan.OK
 }
@@ -113,9 +128,12 @@ func (w *walk) cachedMembers(i int, n *node) (next int, done bool) {
 				break
 			}
 			w.spans[to.slot] = found
+			w.noteUnavailable(value, end)
 			if to.text {
 				w.textBytes += end - value
 			}
+		} else if m.mayBeAmount {
+			w.unknown = append(w.unknown, unknownMember{i, m})
 		}
 		w.members++
 		if b[end] == '}' {

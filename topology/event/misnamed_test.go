@@ -8,6 +8,9 @@ import (
 func TestAnAmountUnderAnotherNameRefusesTheEvent(t *testing.T) {
 	for _, c := range []struct{ kind, members, named string }{
 		{"order.created", `"totl":"100.00"`, "totl"},
+		{"order.created", `"otal":"EUR 100"`, "otal"},
+		{"order.created", `"tot\u0061l_sum":1,"tot\u0061l_price":"€100"`, "total_price"},
+		{"order.created", `"client":{"value":100}`, "client.value"},
 		{"order.created", `"Total":100`, "Total"},
 		{"order.created", `"amount":100`, "amount"},
 		{"order.created", `"total":null,"grandTotal":"1.299,00"`, "grandTotal"},
@@ -39,6 +42,21 @@ func TestAMappingSaysWhichAmountIsMissing(t *testing.T) {
 	} {
 		if got := totalOf(mapped(t, placedOrder+"fields: "+c.fields), c.record); got != c.want {
 			t.Errorf("%s with %s: got %s, want %s", c.fields, c.record, got, c.want)
+		}
+	}
+}
+
+func TestARefusalDoesNotDependOnEarlierRecords(t *testing.T) {
+	for range 3 { // a walk caches the names that it has seen
+		for _, c := range []struct {
+			kind, value string
+			isRefused   bool
+		}{{"payment.captured", "7", false}, {"order.created", `"high"`, false}, {"order.created", "7", true}} {
+			record := `{"id":"e","type":"` + c.kind + `","weight":1,"totl":` + c.value +
+				`,"time":1767260096,"order_id":"o"}`
+			if _, err := Canonical().Parse([]byte(record), 0); (err != nil) != c.isRefused {
+				t.Fatalf("%s: got %v", record, err)
+			}
 		}
 	}
 }

@@ -1,7 +1,6 @@
 package event
 
 import (
-	"bytes"
 	"strconv"
 	"strings"
 	"time"
@@ -44,7 +43,8 @@ type Parser struct {
 	typeSource        source
 	types             map[string]Type // of the record's value
 	otherTypesIgnored bool
-	plans             [streams][]source // every field of the stream but its type, currency before money
+	plans             [streams][]source  // every field of the stream but its type, currency before money
+	misnamed          [streams]*misnamed // nil: the stream has no amount
 	lines             []source
 	copied            []copied // what lines read of the record around them
 	attributes        []attributeSource
@@ -150,7 +150,7 @@ func (p *Parser) ParseInto(e *Event, record []byte, seenAt UnixMilli) error {
 		}
 		return w.malformed()
 	}
-	if (!p.mapping.Inherit || addressOf(w.data) != addressOf(record)) && bytes.Contains(w.data, unavailable) {
+	if w.hasUnavailable && (!p.mapping.Inherit || addressOf(w.data) != addressOf(record)) {
 		w.dropUnavailable(p.root, e)
 	}
 	if p.isLine != nil {
@@ -264,7 +264,7 @@ func (p *Parser) readAll(e *Event, w *walk, seenAt UnixMilli) error {
 			" ahead of the clock, which shows " + seenAt.Time().Format(time.RFC3339)}
 	}
 	if !e.HasAmount {
-		if m := p.misnamedAmount(e.Type, w.data[:w.size]); m != nil {
+		if m := p.misnamedAmount(e.Type, w); m != nil {
 			return m
 		}
 	}
@@ -334,6 +334,7 @@ func (w *walk) lookup(s *source) ([]byte, jsonscan.Kind) {
 	for i := range s.rest {
 		t := &s.rest[i]
 		switch {
+		case t.onlyWith > 0 && w.spans[t.onlyWith].kind == jsonscan.None:
 		case t.slot >= 0:
 			if raw, kind := w.present(s, t.slot); kind != jsonscan.None {
 				if raw, kind = s.meaning(raw, kind); kind != jsonscan.None {

@@ -132,6 +132,9 @@ func (p *Parser) Parts(dst [][]byte, record []byte, at Origin) ([][]byte, error)
 	}
 	isList := p.split.isList(w.data)
 	if !isList && !w.record(new(node)) {
+		if parts, ok := p.damagedParts(record, at); ok {
+			return append(dst, parts...), nil
+		}
 		return dst, w.malformed()
 	}
 	s := splitter{parser: p, at: at, dst: dst}

@@ -89,6 +89,7 @@ type term struct {
 	constant []byte
 	parts    []part
 	formula  *formula
+	onlyWith int // unless it is 0, a slot without which the path has no value; not for a first alternative
 }
 
 // part is a piece of a template: a slot's text, or, with slot −1, the literal.

@@ -42,7 +42,7 @@ var decisions = []struct {
 
 	// Later events find their order, payment, parcel or line by these ids, and duplicates are recognized by them.
 	{Kept, `id order_id number payment_id charge_id refund_id merchant_reference capture.id dispute.id shipment_id
-		tracking_id items.id snapshot.import_id`},
+		tracking_id id_source items.id snapshot.import_id`},
 
 	// These name things in the shop's catalogue and setup, which many customers share. Reports are split by them.
 	{Kept, `store channel region category method carrier card.funding card.brand

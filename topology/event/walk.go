@@ -17,7 +17,7 @@ type span struct {
 }
 
 const (
-	maxSlots     = 143 // places looked at in a record
+	maxSlots     = 146 // places looked at in a record
 	maxLineSlots = 23  // places looked at in an order's line
 )
 
@@ -45,6 +45,9 @@ type walk struct {
 
 	placeholders FieldSet // fields that held a placeholder such as N/A
 
+	unknown        []unknownMember // those that may be a misnamed amount; none inside an order's lines
+	hasUnavailable bool            // some value may be Debezium's placeholder
+
 	left int // places that have yet to be met, if the walk may end with the last of them
 
 	members int                  // of the record so far
@@ -69,6 +72,7 @@ func begin(record []byte, p *Parser) *walk {
 	w.lineSpans, w.lines = w.lineSpans[:0], 0
 	w.unescaped, w.composed = w.unescaped[:0], w.composed[:0]
 	w.linesBad, w.linesTooMany, w.placeholders = false, false, 0
+	w.unknown, w.hasUnavailable = w.unknown[:0], false
 	w.size, w.isCopy = len(record), false
 	w.textBytes, w.twice, w.left, w.members = 0, "", 0, 0
 	if p.finds {
@@ -83,8 +87,8 @@ const keptBytes = 64 << 10
 func (w *walk) finish() {
 	w.data, w.borrowed = nil, nil
 	w.text = strings.Builder{}
-	if cap(w.unescaped)+cap(w.composed)+cap(w.decoded)+cap(w.unwrapped) > keptBytes {
-		w.unescaped, w.composed, w.decoded, w.unwrapped = nil, nil, nil, nil
+	if cap(w.unescaped)+cap(w.composed)+cap(w.decoded)+cap(w.unwrapped)+cap(w.unknown) > keptBytes {
+		w.unescaped, w.composed, w.decoded, w.unwrapped, w.unknown = nil, nil, nil, nil, nil
 	}
 	walks.Put(w)
 }
@@ -162,6 +166,7 @@ func (w *walk) value(i int, n *node, depth int) int {
 		at.end--
 		w.linesBad = w.linesBad || n.each != nil && at.start < at.end
 	}
+	w.noteUnavailable(i, end)
 	if n.text {
 		w.textBytes += end - i
 	}
@@ -334,10 +339,10 @@ func (w *walk) line(i int, each *node, depth int) int {
 		w.lineSpans = append(w.lineSpans, span{})
 	}
 	w.lines++
-	record := w.spans
+	record, unknown := w.spans, len(w.unknown)
 	w.spans = w.lineSpans[from:]
 	i = w.object(i, each, depth)
-	w.spans = record
+	w.spans, w.unknown = record, w.unknown[:unknown]
 	return i
 }
 

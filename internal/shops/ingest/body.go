@@ -153,8 +153,8 @@ func binaryMode(h http.Header, body []byte) (*event.CloudEvent, error) {
 		}
 		return text
 	}
-	return &event.CloudEvent{SpecVersion: attribute("Specversion"), ID: attribute("Id"), Type: attribute("Type"),
-		Time: attribute("Time"), Data: body}, nil
+	return &event.CloudEvent{SpecVersion: attribute("Specversion"), ID: attribute("Id"), Source: attribute("Source"),
+		Type: attribute("Type"), Time: attribute("Time"), Data: body}, nil
 }
 
 func unwrapped(e *event.CloudEvent, err error) (record jsonfile.Record) {

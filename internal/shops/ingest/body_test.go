@@ -24,3 +24,19 @@ func TestEveryValidFormOfAnEventIsTaken(t *testing.T) {
 		}
 	}
 }
+
+func TestACloudEventKeepsTheSourceOfItsID(t *testing.T) {
+	const data = `{"order_id":"o-1"}`
+	for _, request := range [][]string{
+		{`{"specversion":"1.0","id":"1","source":"/till","type":"order.created","data":` + data + `}`, typeCloudEvent},
+		{data, typeJSON, "Ce-Specversion: 1.0", "Ce-Id: 1", "Ce-Source: /till", "Ce-Type: order.created"},
+	} {
+		s := open(t)
+		if _, err := s.send("", []byte(request[0]), request[1:]...); err != nil {
+			t.Fatal(err)
+		}
+		if got := s.written(1)[0]; !strings.Contains(got, `"id_source":"/till"`) {
+			t.Errorf("%s: got %s", request[1], got)
+		}
+	}
+}
