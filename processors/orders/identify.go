@@ -74,6 +74,20 @@ func idOf(ev *event.Event) uint64 {
 	return xxhash.Sum64String(ev.ID)
 }
 
+// idSourceOf returns the hash of the source of an event's id, or 0 if it names none.
+func idSourceOf(ev *event.Event) uint32 {
+	if ev.IDSource == "" {
+		return 0
+	}
+	return max(1, uint32(xxhash.Sum64String(ev.IDSource)))
+}
+
+// idSourcesDiffer reports whether two events have got their ids from different sources. An event without a source may
+// be from any, because earlier versions didn't store it.
+func idSourcesDiffer(e *table.Entry, ev *event.Event) bool {
+	return e.IdSourceHash != 0 && ev.IDSource != "" && e.IdSourceHash != idSourceOf(ev)
+}
+
 // twinOf returns the order that an order.created reports again, if one of the two reports is provisional. Within one
 // store, customers and totals aren't compared, because an export rarely has the same ones as a webhook.
 func twinOf(row *table.Order, ev *event.Event) (twin *table.Order) {
@@ -135,7 +149,7 @@ func typed(id uint64, t event.Type) uint64 { return id ^ uint64(t)*0x9e3779b97f4
 // payment, so another type, another capture or refund id, or an update with another total makes it a new event.
 func isRedelivery(row *table.Order, e *table.Entry, ev *event.Event) bool {
 	switch t := e.EventType(); {
-	case isOtherStoresEvent(row, e, ev) || isOtherSendersEvent(e, ev):
+	case idSourcesDiffer(e, ev) || isOtherStoresEvent(row, e, ev) || isOtherSendersEvent(e, ev):
 		return false
 	case ev.Type == event.OrderCreated: // see kind
 		return t == event.OrderCreated || t == event.OrderUpdated && row.Created
@@ -226,7 +240,7 @@ func extendsID(e *table.Entry, ev *event.Event) bool {
 //   - Neither has a refund id, and the event ids are the shop's own. If e is imported, ev must be from the same export.
 //     undoResent drops the second refund if the payment can't cover both.
 func isOtherRefund(e *table.Entry, ev *event.Event) bool {
-	if ev.Type != event.PaymentRefunded || e.PartId != "" || e.EventId == ev.ID {
+	if ev.Type != event.PaymentRefunded || e.PartId != "" || e.EventId == ev.ID && !idSourcesDiffer(e, ev) {
 		return false
 	}
 	if ev.RefundID != "" {

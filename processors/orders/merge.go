@@ -212,6 +212,7 @@ func fill(e *table.Entry, in *Input, row *table.Order) {
 	e.NoAmount = ev.Type.IsPayment() && !ev.HasAmount
 	e.NoLines = ev.Type == event.OrderUpdated && ev.SnapshotAt != 0 && !hasCurrentItems(row, ev)
 	e.EventId, e.Omitted, e.SnapshotAtMs = ev.ID, omitted(ev), int64(cmp.Or(ev.SnapshotAt, ev.ImportedAt))
+	e.IdSourceHash = idSourceOf(ev)
 	e.Imported, e.TimeAssumed, e.Store = ev.ImportedAt != 0, ev.TimeAssumed, ev.Store
 	e.Standalone = ev.Standalone && ev.Type == event.PaymentRefunded
 	if ev.Summary || ev.Type == event.PaymentSummary {

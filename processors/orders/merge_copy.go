@@ -156,6 +156,7 @@ func mergeCopy(e, other *table.Entry, wins bool) {
 		e.EventId, e.Omitted, e.Imported, e.TimeAssumed = first.EventId, first.Omitted, first.Imported, first.TimeAssumed
 		e.Topic, e.Elsewhere, e.Offset, e.ArrivedAtMs = first.Topic, first.Elsewhere, first.Offset, first.ArrivedAtMs
 		e.Presumed, e.PartId = first.Presumed, cmp.Or(first.PartId, second.PartId)
+		e.IdSourceHash = first.IdSourceHash
 	}
 	if statedAmount(e) == statedAmount(other) {
 		e.Breakdown = cmp.Or(first.Breakdown, second.Breakdown)

@@ -23,9 +23,22 @@ func learn(row *table.Order, ev *event.Event, created bool, out *Output) {
 	}
 	takeBackAll(row, out)
 	if created {
+		noteMove(row, int64(ev.At))
 		row.Created, row.CreatedAtMs = true, int64(ev.At)
 	}
 	takeAndMarkFacts(row, ev, created, out.fresh)
+}
+
+// maxFormerTimes limits an order's former times of creation.
+const maxFormerTimes = 32
+
+// noteMove remembers an order's time of creation if that is about to change. The lake finds its old rows by it.
+func noteMove(o *table.Order, to int64) {
+	if !o.Created || o.CreatedAtMs == to {
+		return
+	}
+	former := slices.DeleteFunc(o.FormerCreatedAtMs, func(at int64) bool { return at == to })
+	o.FormerCreatedAtMs = append(former[max(0, len(former)+1-maxFormerTimes):], o.CreatedAtMs)
 }
 
 // noteActive records when a shop system without a history last showed the order. It reports whether that is later than

@@ -28,13 +28,18 @@ func seenKey(hash uint64) string {
 }
 
 // hashOf returns the hash that identifies an event. It includes the type, because events of different types may share
-// an id.
-func hashOf(e *event.Event) uint64 { return xxhash.Sum64String(e.Type.String() + "\x00" + e.ID) }
+// an id, and the id's source.
+func hashOf(e *event.Event) uint64 { return hashWithoutSource(e) ^ uint64(idSourceOf(e)) }
+
+// hashWithoutSource is what earlier versions stored for any event. It selects the row, so that has both hashes.
+func hashWithoutSource(e *event.Event) uint64 {
+	return xxhash.Sum64String(e.Type.String() + "\x00" + e.ID)
+}
 
 // stepOrderless counts an event that has no order, unless it is a duplicate.
 func stepOrderless(seen *table.SeenEvents, in *Input, out *Output) {
 	ev, hash := in.Event, hashOf(in.Event)
-	if !markSeen(seen, hash, in.Watermark) {
+	if ev.IDSource != "" && isSeen(seen, hashWithoutSource(ev)) || !markSeen(seen, hash, in.Watermark) {
 		out.Outcome = Duplicate
 		return
 	}
@@ -93,16 +98,20 @@ func markSeen(seen *table.SeenEvents, hash uint64, watermark event.UnixMilli) bo
 	} else if day > seen.Day {
 		seen.Day, seen.Before, seen.Hashes = day, seen.Hashes, nil
 	}
-	if slices.Contains(seen.Hashes, hash) || slices.Contains(seen.Before, hash) {
+	if isSeen(seen, hash) {
 		return false
 	}
 	seen.Hashes = append(seen.Hashes, hash)
 	return true
 }
 
+func isSeen(seen *table.SeenEvents, hash uint64) bool {
+	return slices.Contains(seen.Hashes, hash) || slices.Contains(seen.Before, hash)
+}
+
 // orderless processes an event that has no order.
 func (g *processor) orderless(p logic.Input, r *logic.Record, ev *event.Event, s *shard) error {
-	key := seenKey(hashOf(ev))
+	key := seenKey(hashWithoutSource(ev))
 	stored, err := p.Get(key)
 	if err != nil {
 		return err

@@ -34,3 +34,18 @@ func TestDuplicateAccountEventIsDetectedForADay(t *testing.T) {
 		})
 	}
 }
+
+func TestAccountEventsOfTwoSourcesMayShareAnID(t *testing.T) {
+	seen := new(table.SeenEvents)
+	for i, c := range []struct {
+		id, source string
+		isNew      bool
+	}{{"1", "web", true}, {"1", "app", true}, {"1", "web", false}, {"2", "", true}, {"2", "web", false}} {
+		ev := event.Event{ID: c.id, IDSource: c.source, Type: event.AccountLoginFailed, At: noon, CustomerID: "ann"}
+		var out Output
+		stepOrderless(seen, &Input{Event: &ev, Watermark: noon}, &out)
+		if (out.Outcome == Applied) != c.isNew {
+			t.Errorf("event %d: got %v for %+v", i, out.Outcome, c)
+		}
+	}
+}

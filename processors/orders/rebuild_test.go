@@ -112,7 +112,7 @@ func TestAnUndoLeavesTheRowThatNeverHadTheImport(t *testing.T) {
 			h.row.Reset()
 		}
 		for _, o := range slices.Concat(ordersOf(h.row), ordersOf(want.row)) {
-			o.Duplicates, o.Provenance = 0, nil // the journal drops repeated copies
+			o.Duplicates, o.Provenance, o.FormerCreatedAtMs = 0, nil, nil // the journal drops repeated copies
 		}
 		if !h.row.EqualVT(want.row) || !maps.Equal(h.counted, want.counted) {
 			t.Fatalf("seed %d:\n%v\nwant\n%v\ncounted %v\nwant %v", seed, h.row, want.row, h.counted, want.counted)

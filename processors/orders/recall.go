@@ -25,7 +25,7 @@ func Shelved(o *table.Order, keepCustomer bool) *table.Order {
 		kept := a.Entries[i]
 		kept.IdHash, kept.SnapshotAtMs, kept.ArrivedAtMs = e.IdHash, e.SnapshotAtMs, e.ArrivedAtMs
 		kept.Country, kept.Store, kept.Moved, kept.NoLines = e.Country, e.Store, e.Moved, e.NoLines
-		kept.Supplied, kept.Risk, kept.Checks = e.Supplied, e.Risk, e.Checks
+		kept.Supplied, kept.Risk, kept.Checks, kept.IdSourceHash = e.Supplied, e.Risk, e.Checks, e.IdSourceHash
 		if e.Card != nil {
 			kept.Card = &table.Card{Country: e.Card.Country, Funding: e.Card.Funding, Brand: e.Card.Network()}
 		}

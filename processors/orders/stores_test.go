@@ -120,3 +120,34 @@ func TestAnotherStoresSessionStaysItsOwnOrder(t *testing.T) {
 		}
 	}
 }
+
+func TestEqualIDsOfTwoSourcesAreTwoEvents(t *testing.T) {
+	from := func(source string, kind event.Type, amountMinor int64) event.Event {
+		ev := payment(kind, "1", noon+1000, "", amountMinor)
+		ev.IDSource = source
+		return ev
+	}
+	const captured, refunded = event.PaymentCaptured, event.PaymentRefunded
+	for _, c := range []struct {
+		name, want string
+		events     []event.Event
+	}{
+		{"a card and a voucher", "4000 0",
+			[]event.Event{from("cards", captured, 3000), from("vouchers", captured, 1000)}},
+		{"two refunds", "4000 200", []event.Event{from("cards", captured, 4000), from("cards", refunded, 100),
+			from("vouchers", refunded, 100)}},
+		{"delivered again", "3000 0", []event.Event{from("cards", captured, 3000), from("cards", captured, 3000)}},
+		{"stored by an earlier version", "3000 0",
+			[]event.Event{from("", captured, 3000), from("cards", captured, 3000)}},
+		{"replayed without its source", "3000 0",
+			[]event.Event{from("cards", captured, 3000), from("", captured, 3000)}},
+	} {
+		row, settings := new(table.Order), DefaultSettings()
+		for _, ev := range slices.Concat([]event.Event{created("0", noon, 4000)}, c.events, c.events) {
+			Step(&settings, row, &Input{Event: &ev}, new(Output))
+		}
+		if got := fmt.Sprint(row.CapturedMinor, row.RefundedMinor); got != c.want {
+			t.Errorf("%s: captured and refunded are %s, want %s", c.name, got, c.want)
+		}
+	}
+}

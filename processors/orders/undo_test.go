@@ -207,9 +207,10 @@ func keepBooks(t *testing.T, in Input, events []event.Event, order []int) *books
 	}
 	maps.DeleteFunc(b.counted, func(_ string, n int64) bool { return n == 0 })
 	maps.DeleteFunc(b.found, func(_ string, holds bool) bool { return !holds })
-	b.row.Duplicates = 0
+	b.row.Duplicates, b.row.FormerCreatedAtMs = 0, nil
 	for _, o := range b.row.Earlier {
 		o.Duplicates, o.LastAtMs = 0, 0 // only the row's own are used
+		o.FormerCreatedAtMs = nil
 	}
 	return b
 }

@@ -64,19 +64,20 @@ type Order struct {
 	DispatchedAtMs    int64           `protobuf:"varint,23,opt,name=dispatched_at_ms,json=dispatchedAtMs,proto3" json:"dispatched_at_ms,omitempty"` // first dispatch
 	DeliveredAtMs     int64           `protobuf:"varint,24,opt,name=delivered_at_ms,json=deliveredAtMs,proto3" json:"delivered_at_ms,omitempty"`    // first delivery
 	CancelledAtMs     int64           `protobuf:"varint,25,opt,name=cancelled_at_ms,json=cancelledAtMs,proto3" json:"cancelled_at_ms,omitempty"`
-	LastAtMs          int64           `protobuf:"varint,26,opt,name=last_at_ms,json=lastAtMs,proto3" json:"last_at_ms,omitempty"`                            // greatest event time seen
-	Stages            uint32          `protobuf:"varint,27,opt,name=stages,proto3" json:"stages,omitempty"`                                                  // bit set of funnel stages already counted, see StageCreated…
-	Duplicates        int64           `protobuf:"varint,28,opt,name=duplicates,proto3" json:"duplicates,omitempty"`                                          // redeliveries of an event id already applied
-	ImportedAtMs      int64           `protobuf:"varint,29,opt,name=imported_at_ms,json=importedAtMs,proto3" json:"imported_at_ms,omitempty"`                // wall clock of the latest import that had an event of the order; 0 = none
-	Entries           []*Entry        `protobuf:"bytes,30,rep,name=entries,proto3" json:"entries,omitempty"`                                                 // every event applied, at most MaxEntries
-	Findings          []string        `protobuf:"bytes,31,rep,name=findings,proto3" json:"findings,omitempty"`                                               // names of findings raised, each once
-	CreatedTotalMinor int64           `protobuf:"varint,32,opt,name=created_total_minor,json=createdTotalMinor,proto3" json:"created_total_minor,omitempty"` // total of order.created, what gmv counted
-	NextDueMs         int64           `protobuf:"varint,33,opt,name=next_due_ms,json=nextDueMs,proto3" json:"next_due_ms,omitempty"`                         // when a rule of this order has to be judged again though no event comes; 0 = never
-	Raised            []*Raised       `protobuf:"bytes,34,rep,name=raised,proto3" json:"raised,omitempty"`                                                   // hits of order rules that hold, sorted by (rule, key)
-	Earlier           []*Order        `protobuf:"bytes,35,rep,name=earlier,proto3" json:"earlier,omitempty"`                                                 // orders that had this id before, oldest first; they have no earlier ones of their own
-	Labels            []*Entry        `protobuf:"bytes,36,rep,name=labels,proto3" json:"labels,omitempty"`                                                   // label events, sorted like entries. Only package outcome reads them, so they change no figure
-	Statuses          []*StatusChange `protobuf:"bytes,45,rep,name=statuses,proto3" json:"statuses,omitempty"`                                               // oldest first; none if it was always approved. View servers send them, not the shop
-	Provenance        *Provenance     `protobuf:"bytes,54,opt,name=provenance,proto3" json:"provenance,omitempty"`                                           // unset unless an import with an id has had an event of the row
+	LastAtMs          int64           `protobuf:"varint,26,opt,name=last_at_ms,json=lastAtMs,proto3" json:"last_at_ms,omitempty"`                                     // greatest event time seen
+	Stages            uint32          `protobuf:"varint,27,opt,name=stages,proto3" json:"stages,omitempty"`                                                           // bit set of funnel stages already counted, see StageCreated…
+	Duplicates        int64           `protobuf:"varint,28,opt,name=duplicates,proto3" json:"duplicates,omitempty"`                                                   // redeliveries of an event id already applied
+	ImportedAtMs      int64           `protobuf:"varint,29,opt,name=imported_at_ms,json=importedAtMs,proto3" json:"imported_at_ms,omitempty"`                         // wall clock of the latest import that had an event of the order; 0 = none
+	FormerCreatedAtMs []int64         `protobuf:"varint,81,rep,packed,name=former_created_at_ms,json=formerCreatedAtMs,proto3" json:"former_created_at_ms,omitempty"` // what created_at_ms was before better copies of order.created moved it
+	Entries           []*Entry        `protobuf:"bytes,30,rep,name=entries,proto3" json:"entries,omitempty"`                                                          // every event applied, at most MaxEntries
+	Findings          []string        `protobuf:"bytes,31,rep,name=findings,proto3" json:"findings,omitempty"`                                                        // names of findings raised, each once
+	CreatedTotalMinor int64           `protobuf:"varint,32,opt,name=created_total_minor,json=createdTotalMinor,proto3" json:"created_total_minor,omitempty"`          // total of order.created, what gmv counted
+	NextDueMs         int64           `protobuf:"varint,33,opt,name=next_due_ms,json=nextDueMs,proto3" json:"next_due_ms,omitempty"`                                  // when a rule of this order has to be judged again though no event comes; 0 = never
+	Raised            []*Raised       `protobuf:"bytes,34,rep,name=raised,proto3" json:"raised,omitempty"`                                                            // hits of order rules that hold, sorted by (rule, key)
+	Earlier           []*Order        `protobuf:"bytes,35,rep,name=earlier,proto3" json:"earlier,omitempty"`                                                          // orders that had this id before, oldest first; they have no earlier ones of their own
+	Labels            []*Entry        `protobuf:"bytes,36,rep,name=labels,proto3" json:"labels,omitempty"`                                                            // label events, sorted like entries. Only package outcome reads them, so they change no figure
+	Statuses          []*StatusChange `protobuf:"bytes,45,rep,name=statuses,proto3" json:"statuses,omitempty"`                                                        // oldest first; none if it was always approved. View servers send them, not the shop
+	Provenance        *Provenance     `protobuf:"bytes,54,opt,name=provenance,proto3" json:"provenance,omitempty"`                                                    // unset unless an import with an id has had an event of the row
 	// The lines of the newest snapshot whose items have ids. Use CurrentItems to read them.
 	Current          []*Item     `protobuf:"bytes,70,rep,name=current,proto3" json:"current,omitempty"`                                                     // empty if they equal items
 	CurrentAtMs      int64       `protobuf:"varint,71,opt,name=current_at_ms,json=currentAtMs,proto3" json:"current_at_ms,omitempty"`                       // of that snapshot; 0 = none
@@ -350,6 +351,13 @@ func (x *Order) GetImportedAtMs() int64 {
 		return x.ImportedAtMs
 	}
 	return 0
+}
+
+func (x *Order) GetFormerCreatedAtMs() []int64 {
+	if x != nil {
+		return x.FormerCreatedAtMs
+	}
+	return nil
 }
 
 func (x *Order) GetEntries() []*Entry {
@@ -1206,22 +1214,23 @@ type Entry struct {
 	DeclineReason  string                 `protobuf:"bytes,31,opt,name=decline_reason,json=declineReason,proto3" json:"decline_reason,omitempty"`
 	Risk           *Risk                  `protobuf:"bytes,32,opt,name=risk,proto3" json:"risk,omitempty"`
 	Checks         *Checks                `protobuf:"bytes,33,opt,name=checks,proto3" json:"checks,omitempty"`
-	CustomerId     string                 `protobuf:"bytes,34,opt,name=customer_id,json=customerId,proto3" json:"customer_id,omitempty"`          // the payer, stored only while the order has no customer
-	EmailHash      string                 `protobuf:"bytes,35,opt,name=email_hash,json=emailHash,proto3" json:"email_hash,omitempty"`             // likewise
-	EmailDomain    string                 `protobuf:"bytes,50,opt,name=email_domain,json=emailDomain,proto3" json:"email_domain,omitempty"`       // of email_hash
-	Attempt        bool                   `protobuf:"varint,36,opt,name=attempt,proto3" json:"attempt,omitempty"`                                 // an outcome that also stands for its payment.attempted, because none was sent
-	Observed       bool                   `protobuf:"varint,37,opt,name=observed,proto3" json:"observed,omitempty"`                               // a decline that rules have seen while it waits for its order
-	SnapshotAtMs   int64                  `protobuf:"varint,38,opt,name=snapshot_at_ms,json=snapshotAtMs,proto3" json:"snapshot_at_ms,omitempty"` // of the copy of the event that counts, or of its import; 0 if it wasn't read from a snapshot
-	Imported       bool                   `protobuf:"varint,39,opt,name=imported,proto3" json:"imported,omitempty"`                               // the event is history, and no live event has reported it
-	TimeAssumed    bool                   `protobuf:"varint,40,opt,name=time_assumed,json=timeAssumed,proto3" json:"time_assumed,omitempty"`      // at_ms is the time of an earlier step: it says nothing about durations or deadlines
-	Supplied       uint32                 `protobuf:"varint,41,opt,name=supplied,proto3" json:"supplied,omitempty"`                               // of an update: the order's facts that it was the first to give, one bit each
-	Store          string                 `protobuf:"bytes,51,opt,name=store,proto3" json:"store,omitempty"`                                      // as the event gave it
-	Breakdown      *Breakdown             `protobuf:"bytes,42,opt,name=breakdown,proto3" json:"breakdown,omitempty"`                              // of an order's total or a refund's amount
-	Items          []*Item                `protobuf:"bytes,70,rep,name=items,proto3" json:"items,omitempty"`                                      // which of the order's lines a refund or parcel covers; none = unknown
-	Partial        bool                   `protobuf:"varint,71,opt,name=partial,proto3" json:"partial,omitempty"`                                 // of a delivery: some of the order's items had yet to leave
-	NoLines        bool                   `protobuf:"varint,72,opt,name=no_lines,json=noLines,proto3" json:"no_lines,omitempty"`                  // of an order.updated from a snapshot: it didn't say what the order's lines are
-	Standalone     bool                   `protobuf:"varint,73,opt,name=standalone,proto3" json:"standalone,omitempty"`                           // of a refund: it counts in sales even while its order is unknown
-	InTotals       bool                   `protobuf:"varint,90,opt,name=in_totals,json=inTotals,proto3" json:"in_totals,omitempty"`               // it isn't counted yet, but counts and sums have it while it waits for its order
+	CustomerId     string                 `protobuf:"bytes,34,opt,name=customer_id,json=customerId,proto3" json:"customer_id,omitempty"`           // the payer, stored only while the order has no customer
+	EmailHash      string                 `protobuf:"bytes,35,opt,name=email_hash,json=emailHash,proto3" json:"email_hash,omitempty"`              // likewise
+	EmailDomain    string                 `protobuf:"bytes,50,opt,name=email_domain,json=emailDomain,proto3" json:"email_domain,omitempty"`        // of email_hash
+	Attempt        bool                   `protobuf:"varint,36,opt,name=attempt,proto3" json:"attempt,omitempty"`                                  // an outcome that also stands for its payment.attempted, because none was sent
+	Observed       bool                   `protobuf:"varint,37,opt,name=observed,proto3" json:"observed,omitempty"`                                // a decline that rules have seen while it waits for its order
+	SnapshotAtMs   int64                  `protobuf:"varint,38,opt,name=snapshot_at_ms,json=snapshotAtMs,proto3" json:"snapshot_at_ms,omitempty"`  // of the copy of the event that counts, or of its import; 0 if it wasn't read from a snapshot
+	Imported       bool                   `protobuf:"varint,39,opt,name=imported,proto3" json:"imported,omitempty"`                                // the event is history, and no live event has reported it
+	TimeAssumed    bool                   `protobuf:"varint,40,opt,name=time_assumed,json=timeAssumed,proto3" json:"time_assumed,omitempty"`       // at_ms is the time of an earlier step: it says nothing about durations or deadlines
+	Supplied       uint32                 `protobuf:"varint,41,opt,name=supplied,proto3" json:"supplied,omitempty"`                                // of an update: the order's facts that it was the first to give, one bit each
+	Store          string                 `protobuf:"bytes,51,opt,name=store,proto3" json:"store,omitempty"`                                       // as the event gave it
+	Breakdown      *Breakdown             `protobuf:"bytes,42,opt,name=breakdown,proto3" json:"breakdown,omitempty"`                               // of an order's total or a refund's amount
+	Items          []*Item                `protobuf:"bytes,70,rep,name=items,proto3" json:"items,omitempty"`                                       // which of the order's lines a refund or parcel covers; none = unknown
+	Partial        bool                   `protobuf:"varint,71,opt,name=partial,proto3" json:"partial,omitempty"`                                  // of a delivery: some of the order's items had yet to leave
+	NoLines        bool                   `protobuf:"varint,72,opt,name=no_lines,json=noLines,proto3" json:"no_lines,omitempty"`                   // of an order.updated from a snapshot: it didn't say what the order's lines are
+	Standalone     bool                   `protobuf:"varint,73,opt,name=standalone,proto3" json:"standalone,omitempty"`                            // of a refund: it counts in sales even while its order is unknown
+	InTotals       bool                   `protobuf:"varint,90,opt,name=in_totals,json=inTotals,proto3" json:"in_totals,omitempty"`                // it isn't counted yet, but counts and sums have it while it waits for its order
+	IdSourceHash   uint32                 `protobuf:"fixed32,91,opt,name=id_source_hash,json=idSourceHash,proto3" json:"id_source_hash,omitempty"` // of the sender within which the event id is unique; 0 = unknown, which fits any
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1601,6 +1610,13 @@ func (x *Entry) GetInTotals() bool {
 		return x.InTotals
 	}
 	return false
+}
+
+func (x *Entry) GetIdSourceHash() uint32 {
+	if x != nil {
+		return x.IdSourceHash
+	}
+	return 0
 }
 
 // Breakdown says what an amount is made of. See event.Breakdown.
@@ -4928,7 +4944,7 @@ const file_rows_proto_rawDesc = "" +
 	"\n" +
 	"\n" +
 	"rows.proto\x12\n" +
-	"weir.table\"\x8c\x0e\n" +
+	"weir.table\"\xbd\x0e\n" +
 	"\x05Order\x12\x18\n" +
 	"\acreated\x18\x01 \x01(\bR\acreated\x12\"\n" +
 	"\rcreated_at_ms\x18\x02 \x01(\x03R\vcreatedAtMs\x12\x1f\n" +
@@ -4972,7 +4988,8 @@ const file_rows_proto_rawDesc = "" +
 	"\n" +
 	"duplicates\x18\x1c \x01(\x03R\n" +
 	"duplicates\x12$\n" +
-	"\x0eimported_at_ms\x18\x1d \x01(\x03R\fimportedAtMs\x12+\n" +
+	"\x0eimported_at_ms\x18\x1d \x01(\x03R\fimportedAtMs\x12/\n" +
+	"\x14former_created_at_ms\x18Q \x03(\x03R\x11formerCreatedAtMs\x12+\n" +
 	"\aentries\x18\x1e \x03(\v2\x11.weir.table.EntryR\aentries\x12\x1a\n" +
 	"\bfindings\x18\x1f \x03(\tR\bfindings\x12.\n" +
 	"\x13created_total_minor\x18  \x01(\x03R\x11createdTotalMinor\x12\x1e\n" +
@@ -5065,7 +5082,7 @@ const file_rows_proto_rawDesc = "" +
 	"\n" +
 	"session_id\x18\x03 \x01(\tR\tsessionId\x12\x1d\n" +
 	"\n" +
-	"user_agent\x18\x04 \x01(\tR\tuserAgent\"\x9e\f\n" +
+	"user_agent\x18\x04 \x01(\tR\tuserAgent\"\xc4\f\n" +
 	"\x05Entry\x12\x17\n" +
 	"\aid_hash\x18\x01 \x01(\x06R\x06idHash\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\rR\x04type\x12\x13\n" +
@@ -5125,7 +5142,8 @@ const file_rows_proto_rawDesc = "" +
 	"\n" +
 	"standalone\x18I \x01(\bR\n" +
 	"standalone\x12\x1b\n" +
-	"\tin_totals\x18Z \x01(\bR\binTotals\"\xd5\x01\n" +
+	"\tin_totals\x18Z \x01(\bR\binTotals\x12$\n" +
+	"\x0eid_source_hash\x18[ \x01(\aR\fidSourceHash\"\xd5\x01\n" +
 	"\tBreakdown\x12\x1b\n" +
 	"\ttax_minor\x18\x01 \x01(\x03R\btaxMinor\x12\x17\n" +
 	"\ahas_tax\x18\x02 \x01(\bR\x06hasTax\x12%\n" +

@@ -73,6 +73,11 @@ func (m *Order) CloneVT() *Order {
 		}
 		r.Items = tmpContainer
 	}
+	if rhs := m.FormerCreatedAtMs; rhs != nil {
+		tmpContainer := make([]int64, len(rhs))
+		copy(tmpContainer, rhs)
+		r.FormerCreatedAtMs = tmpContainer
+	}
 	if rhs := m.Entries; rhs != nil {
 		tmpContainer := make([]*Entry, len(rhs))
 		for k, v := range rhs {
@@ -415,6 +420,7 @@ func (m *Entry) CloneVT() *Entry {
 	r.NoLines = m.NoLines
 	r.Standalone = m.Standalone
 	r.InTotals = m.InTotals
+	r.IdSourceHash = m.IdSourceHash
 	if rhs := m.Omitted; rhs != nil {
 		tmpContainer := make([]string, len(rhs))
 		copy(tmpContainer, rhs)
@@ -1773,6 +1779,15 @@ func (this *Order) EqualVT(that *Order) bool {
 	if this.ShippingDoorHash != that.ShippingDoorHash {
 		return false
 	}
+	if len(this.FormerCreatedAtMs) != len(that.FormerCreatedAtMs) {
+		return false
+	}
+	for i, vx := range this.FormerCreatedAtMs {
+		vy := that.FormerCreatedAtMs[i]
+		if vx != vy {
+			return false
+		}
+	}
 	return string(this.unknownFields) == string(that.unknownFields)
 }
 
@@ -2319,6 +2334,9 @@ func (this *Entry) EqualVT(that *Entry) bool {
 		return false
 	}
 	if this.InTotals != that.InTotals {
+		return false
+	}
+	if this.IdSourceHash != that.IdSourceHash {
 		return false
 	}
 	return string(this.unknownFields) == string(that.unknownFields)
@@ -4115,23 +4133,14 @@ func (m *Order) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
-	if len(m.ShippingDoorHash) > 0 {
-		i -= len(m.ShippingDoorHash)
-		copy(dAtA[i:], m.ShippingDoorHash)
-		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.ShippingDoorHash)))
-		i--
-		dAtA[i] = 0x5
-		i--
-		dAtA[i] = 0x82
-	}
-	if len(m.CurrentUpdatesMs) > 0 {
+	if len(m.FormerCreatedAtMs) > 0 {
 		var pksize2 int
-		for _, num := range m.CurrentUpdatesMs {
+		for _, num := range m.FormerCreatedAtMs {
 			pksize2 += protohelpers.SizeOfVarint(uint64(num))
 		}
 		i -= pksize2
 		j1 := i
-		for _, num1 := range m.CurrentUpdatesMs {
+		for _, num1 := range m.FormerCreatedAtMs {
 			num := uint64(num1)
 			for num >= 1<<7 {
 				dAtA[j1] = uint8(uint64(num)&0x7f | 0x80)
@@ -4142,6 +4151,38 @@ func (m *Order) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 			j1++
 		}
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(pksize2))
+		i--
+		dAtA[i] = 0x5
+		i--
+		dAtA[i] = 0x8a
+	}
+	if len(m.ShippingDoorHash) > 0 {
+		i -= len(m.ShippingDoorHash)
+		copy(dAtA[i:], m.ShippingDoorHash)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.ShippingDoorHash)))
+		i--
+		dAtA[i] = 0x5
+		i--
+		dAtA[i] = 0x82
+	}
+	if len(m.CurrentUpdatesMs) > 0 {
+		var pksize4 int
+		for _, num := range m.CurrentUpdatesMs {
+			pksize4 += protohelpers.SizeOfVarint(uint64(num))
+		}
+		i -= pksize4
+		j3 := i
+		for _, num1 := range m.CurrentUpdatesMs {
+			num := uint64(num1)
+			for num >= 1<<7 {
+				dAtA[j3] = uint8(uint64(num)&0x7f | 0x80)
+				num >>= 7
+				j3++
+			}
+			dAtA[j3] = uint8(num)
+			j3++
+		}
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(pksize4))
 		i--
 		dAtA[i] = 0x4
 		i--
@@ -5237,6 +5278,14 @@ func (m *Entry) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.IdSourceHash != 0 {
+		i -= 4
+		binary.LittleEndian.PutUint32(dAtA[i:], uint32(m.IdSourceHash))
+		i--
+		dAtA[i] = 0x5
+		i--
+		dAtA[i] = 0xdd
 	}
 	if m.InTotals {
 		i--
@@ -8892,6 +8941,7 @@ func (m *Order) ResetVT() {
 		}
 		f8 := m.Revisions[:0]
 		f9 := m.CurrentUpdatesMs[:0]
+		f10 := m.FormerCreatedAtMs[:0]
 		m.Reset()
 		m.Items = f0
 		m.Entries = f1
@@ -8903,6 +8953,7 @@ func (m *Order) ResetVT() {
 		m.Current = f7
 		m.Revisions = f8
 		m.CurrentUpdatesMs = f9
+		m.FormerCreatedAtMs = f10
 	}
 }
 func (m *Order) ReturnToVTPool() {
@@ -9256,6 +9307,13 @@ func (m *Order) SizeVT() (n int) {
 	l = len(m.ShippingDoorHash)
 	if l > 0 {
 		n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if len(m.FormerCreatedAtMs) > 0 {
+		l = 0
+		for _, e := range m.FormerCreatedAtMs {
+			l += protohelpers.SizeOfVarint(uint64(e))
+		}
+		n += 2 + protohelpers.SizeOfVarint(uint64(l)) + l
 	}
 	n += len(m.unknownFields)
 	return n
@@ -9734,6 +9792,9 @@ func (m *Entry) SizeVT() (n int) {
 	}
 	if m.InTotals {
 		n += 3
+	}
+	if m.IdSourceHash != 0 {
+		n += 6
 	}
 	n += len(m.unknownFields)
 	return n
@@ -12507,6 +12568,82 @@ func (m *Order) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
 			}
 			m.ShippingDoorHash = string(dAtA[iNdEx:postIndex])
 			iNdEx = postIndex
+		case 81:
+			if wireType == 0 {
+				var v int64
+				for shift := uint(0); ; shift += 7 {
+					if shift >= 64 {
+						return protohelpers.ErrIntOverflow
+					}
+					if iNdEx >= l {
+						return io.ErrUnexpectedEOF
+					}
+					b := dAtA[iNdEx]
+					iNdEx++
+					v |= int64(b&0x7F) << shift
+					if b < 0x80 {
+						break
+					}
+				}
+				m.FormerCreatedAtMs = append(m.FormerCreatedAtMs, v)
+			} else if wireType == 2 {
+				var packedLen int
+				for shift := uint(0); ; shift += 7 {
+					if shift >= 64 {
+						return protohelpers.ErrIntOverflow
+					}
+					if iNdEx >= l {
+						return io.ErrUnexpectedEOF
+					}
+					b := dAtA[iNdEx]
+					iNdEx++
+					packedLen |= int(b&0x7F) << shift
+					if b < 0x80 {
+						break
+					}
+				}
+				if packedLen < 0 {
+					return protohelpers.ErrInvalidLength
+				}
+				postIndex := iNdEx + packedLen
+				if postIndex < 0 {
+					return protohelpers.ErrInvalidLength
+				}
+				if postIndex > l {
+					return io.ErrUnexpectedEOF
+				}
+				var elementCount int
+				var count int
+				for _, integer := range dAtA[iNdEx:postIndex] {
+					if integer < 128 {
+						count++
+					}
+				}
+				elementCount = count
+				if elementCount != 0 && len(m.FormerCreatedAtMs) == 0 && cap(m.FormerCreatedAtMs) < elementCount {
+					m.FormerCreatedAtMs = make([]int64, 0, elementCount)
+				}
+				for iNdEx < postIndex {
+					var v int64
+					for shift := uint(0); ; shift += 7 {
+						if shift >= 64 {
+							return protohelpers.ErrIntOverflow
+						}
+						if iNdEx >= l {
+							return io.ErrUnexpectedEOF
+						}
+						b := dAtA[iNdEx]
+						iNdEx++
+						v |= int64(b&0x7F) << shift
+						if b < 0x80 {
+							break
+						}
+					}
+					m.FormerCreatedAtMs = append(m.FormerCreatedAtMs, v)
+				}
+			} else {
+				return fmt.Errorf("proto: wrong wireType = %d for field FormerCreatedAtMs", wireType)
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -15798,6 +15935,16 @@ func (m *Entry) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
 				}
 			}
 			m.InTotals = bool(v != 0)
+		case 91:
+			if wireType != 5 {
+				return fmt.Errorf("proto: wrong wireType = %d for field IdSourceHash", wireType)
+			}
+			m.IdSourceHash = 0
+			if (iNdEx + 4) > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.IdSourceHash = uint32(binary.LittleEndian.Uint32(dAtA[iNdEx:]))
+			iNdEx += 4
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -26360,6 +26507,82 @@ func (m *Order) unmarshalVTUnsafeDepth(dAtA []byte, dEpTh int) error {
 			}
 			m.ShippingDoorHash = stringValue
 			iNdEx = postIndex
+		case 81:
+			if wireType == 0 {
+				var v int64
+				for shift := uint(0); ; shift += 7 {
+					if shift >= 64 {
+						return protohelpers.ErrIntOverflow
+					}
+					if iNdEx >= l {
+						return io.ErrUnexpectedEOF
+					}
+					b := dAtA[iNdEx]
+					iNdEx++
+					v |= int64(b&0x7F) << shift
+					if b < 0x80 {
+						break
+					}
+				}
+				m.FormerCreatedAtMs = append(m.FormerCreatedAtMs, v)
+			} else if wireType == 2 {
+				var packedLen int
+				for shift := uint(0); ; shift += 7 {
+					if shift >= 64 {
+						return protohelpers.ErrIntOverflow
+					}
+					if iNdEx >= l {
+						return io.ErrUnexpectedEOF
+					}
+					b := dAtA[iNdEx]
+					iNdEx++
+					packedLen |= int(b&0x7F) << shift
+					if b < 0x80 {
+						break
+					}
+				}
+				if packedLen < 0 {
+					return protohelpers.ErrInvalidLength
+				}
+				postIndex := iNdEx + packedLen
+				if postIndex < 0 {
+					return protohelpers.ErrInvalidLength
+				}
+				if postIndex > l {
+					return io.ErrUnexpectedEOF
+				}
+				var elementCount int
+				var count int
+				for _, integer := range dAtA[iNdEx:postIndex] {
+					if integer < 128 {
+						count++
+					}
+				}
+				elementCount = count
+				if elementCount != 0 && len(m.FormerCreatedAtMs) == 0 && cap(m.FormerCreatedAtMs) < elementCount {
+					m.FormerCreatedAtMs = make([]int64, 0, elementCount)
+				}
+				for iNdEx < postIndex {
+					var v int64
+					for shift := uint(0); ; shift += 7 {
+						if shift >= 64 {
+							return protohelpers.ErrIntOverflow
+						}
+						if iNdEx >= l {
+							return io.ErrUnexpectedEOF
+						}
+						b := dAtA[iNdEx]
+						iNdEx++
+						v |= int64(b&0x7F) << shift
+						if b < 0x80 {
+							break
+						}
+					}
+					m.FormerCreatedAtMs = append(m.FormerCreatedAtMs, v)
+				}
+			} else {
+				return fmt.Errorf("proto: wrong wireType = %d for field FormerCreatedAtMs", wireType)
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -29801,6 +30024,16 @@ func (m *Entry) unmarshalVTUnsafeDepth(dAtA []byte, dEpTh int) error {
 				}
 			}
 			m.InTotals = bool(v != 0)
+		case 91:
+			if wireType != 5 {
+				return fmt.Errorf("proto: wrong wireType = %d for field IdSourceHash", wireType)
+			}
+			m.IdSourceHash = 0
+			if (iNdEx + 4) > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.IdSourceHash = uint32(binary.LittleEndian.Uint32(dAtA[iNdEx:]))
+			iNdEx += 4
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -99,6 +99,35 @@ func TestAnOrderLeavesItsFileWhenTheLiveFeedCorrectsAnExportsTime(t *testing.T) 
 	expect(t, s.lake, sink.Orders, []string{"order_id"}, "1", "2", "3", "9")
 }
 
+func TestAnOrderLeavesItsFileWhenOneLiveEventCorrectsAnothersTime(t *testing.T) {
+	s := openSmallShop(t)
+	place := func(day, snapshot string) {
+		s.rows.Add(t, `{"id":"placed","order_id":"9","type":"order.created","time":"2025-`+day+`T10:00:00Z",
+			"currency":"JPY","total":"60","items":[{"name":"Ink"}],"snapshot":`+snapshot+`}`)
+		s.Write(topology.TableOrders, 0, "9", s.rows["9"])
+	}
+	check := func(ids ...string) {
+		t.Helper()
+		expect(t, s.lake, sink.Orders, []string{"order_id"}, append(ids, "1", "2", "3")...)
+		expect(t, s.lake, sink.FactTables[0], []string{"order_id"}, append(ids, "1", "2", "3")...)
+		expect(t, s.lake, sink.FactTables[1], []string{"order_id"}, append(ids, "1", "1", "2", "3")...)
+	}
+	place("03-09", `{"time_assumed":true}`)
+	check("9")
+
+	place("03-07", `{"taken_at":"2025-03-20T00:00:00Z"}`) // the lake never sees this time
+	place("03-05", `{"taken_at":"2025-03-19T00:00:00Z"}`)
+	check("9")
+
+	place("03-09", `{"taken_at":"2025-03-18T00:00:00Z"}`)
+	check("9")
+
+	s.send("9", "06-01T10", "order.created", `"store":"a","items":[{"name":"Pen"}]`) // reuses the id
+	check("9", "9@2025-03-09T10:00:00Z")
+	place("03-03", `{"taken_at":"2025-03-17T00:00:00Z"}`)
+	check("9", "9@2025-03-03T10:00:00Z")
+}
+
 func TestFactsThatAnEarlierReleaseDerivedAreWrittenAgain(t *testing.T) {
 	s := openSmallShop(t)
 	items, columns := sink.FactTables[1], []string{"order_id", "product"}

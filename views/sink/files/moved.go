@@ -15,13 +15,20 @@ func (p *Partitions) removeMoved(id string, row *table.Order) {
 	for _, ms := range formerTimes(row) {
 		p.remove(time.UnixMilli(ms).UTC(), sink.Clean(id))
 	}
+	for _, o := range append(slices.Clip(row.Earlier), row) {
+		for _, ms := range o.FormerCreatedAtMs { // it may have been the newest order with its id, or an earlier one
+			p.remove(time.UnixMilli(ms).UTC(), sink.Clean(id))
+			p.remove(time.UnixMilli(ms).UTC(), sink.Clean(sink.EarlierID(id, &table.Order{CreatedAtMs: ms})))
+		}
+	}
 	if orders.IsRecalled(row) { // it may have been an earlier order with its id when it expired
 		p.remove(time.UnixMilli(row.CreatedAtMs).UTC(), sink.Clean(sink.EarlierID(id, row)))
 	}
 }
 
-// formerTimes returns the other times that an order may have been stored under: those that an import or the live feed
-// gave for it, and those of its first event while it was only a standalone refund.
+// formerTimes returns the times that an order may have been stored under, beside its FormerCreatedAtMs: those in its
+// journal, which is all that rows of earlier versions have, and those of its first event while it was only a standalone
+// refund.
 func formerTimes(row *table.Order) (all []int64) {
 	for _, version := range orders.Versions(row) {
 		if created := version.Creation(); created != nil && created.AtMs != row.CreatedAtMs {

@@ -125,7 +125,7 @@ func resultsOf(t *testing.T, config *configs.Config, deliveries [][]sim.Record) 
 					event.UnixMilli(e.AtMs).Time(), e.AmountMinor, e.Source, e.Card, e.Risk, e.Checks, e.Attempt)
 			}
 		}
-		o.Entries, o.Duplicates, o.LastAtMs = nil, 0, 0
+		o.Entries, o.Duplicates, o.LastAtMs, o.FormerCreatedAtMs = nil, 0, 0, nil
 		results["order "+id] = o.String()
 	}
 	return results
