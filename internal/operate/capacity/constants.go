@@ -57,6 +57,8 @@ const (
 	KeyBytes  = 360
 	// ArchiveBytes is the compressed size of an expired order in Kafka.
 	ArchiveBytes = 180
+	// ShelfBytes is the size of its copy in the orders table, both on disk and in Kafka.
+	ShelfBytes = 430
 
 	// InstanceMB is the memory that an instance uses to process a backlog. ServerMB is the memory that a view server
 	// uses while it is filled, with a margin.

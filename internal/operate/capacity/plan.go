@@ -105,13 +105,12 @@ func For(l Load) (Plan, error) {
 			"each with its own topics.prefix")
 	}
 	p.Partitions = min(max(minPartitions, growth*n), maxPartitions)
-	orders := l.OrdersPerDay * days(l.Orders)
-	stored := orders * StoredBytes / 1e9
+	orders, archived := l.OrdersPerDay*days(l.Orders), l.OrdersPerDay*days(max(0, l.Facts-l.Orders))
+	stored := tablesGB(orders, archived)
 	p.Process = Instances{n, roundCores(cores/float64(n) + InstanceCores/busyShare), InstanceMB, stored * uncompacted}
 	if !l.Standby && !l.RecoverAhead {
 		p.Process.DiskGB /= float64(n)
 	}
-	archived := l.OrdersPerDay * days(max(0, l.Facts-l.Orders))
 	p.addServers(l, orders, archived)
 	replicas := float64(l.Replicas)
 	p.Kafka.TransactionCores = float64(n) * BrokerCores
@@ -120,6 +119,11 @@ func For(l Load) (Plan, error) {
 	p.Kafka.DiskGB += archived * ArchiveBytes / 1e9 * replicas
 	p.Caveats = p.caveats(l, orders)
 	return p, nil
+}
+
+// tablesGB returns the size of the compacted tables, for the numbers of orders in the table and in the archive.
+func tablesGB(orders, archived float64) float64 {
+	return (orders*StoredBytes + archived*ShelfBytes) / 1e9
 }
 
 // coresFor returns the cores that some work needs at the peak, given its CPU time per event.
@@ -131,7 +135,7 @@ func (p *Plan) addServers(l Load, orders, archived float64) {
 	minutesFor := func(orders float64) float64 { return orders * FillMicros / 1e6 / 60 }
 	cases := l.OrdersPerDay * caseShare * caseDays
 	p.Serve = Instances{servers, roundCores(p.coresFor(ServeMicros)), ServerMB + cases*CaseBytes/1e6,
-		orders * StoredBytes / 1e9 * uncompacted}
+		tablesGB(orders, archived) * uncompacted}
 	copyMicros, casesMicros := float64(CopyMicros), float64(CasesMicros)
 	if l.RemoteTables {
 		p.Serve.DiskGB = orders * AlertBytes / 1e9 * uncompacted

@@ -77,9 +77,20 @@ func TestHistoryTakesDiskButNoMemory(t *testing.T) {
 	short, _ := For(l)
 	l.Facts = 4 * l.Orders
 	long, err := For(l)
-	if err != nil || long.Serve.MemoryMB != short.Serve.MemoryMB || long.Process != short.Process ||
+	if err != nil || long.Serve.MemoryMB != short.Serve.MemoryMB || long.Process.MemoryMB != short.Process.MemoryMB ||
 		long.Serve.DiskGB <= short.Serve.DiskGB || long.Kafka.DiskGB <= short.Kafka.DiskGB {
 		t.Errorf("with an archive: %+v, without: %+v, %v", long, short, err)
+	}
+}
+
+func TestEveryCopyOfTheOrdersTableHasRoomForTheArchivedOrders(t *testing.T) {
+	l := shop(20_000)
+	l.Facts, l.RecoverAhead, l.EventsPerOrder = 1100*24*time.Hour, true, 8.4 // as in docs/deployment.md
+	p, err := For(l)
+	const want = "28 44 98"
+	got := fmt.Sprintf("%.0f %.0f %.0f", p.Process.DiskGB, p.Serve.DiskGB, p.Kafka.DiskGB)
+	if err != nil || got != want {
+		t.Errorf("process, serve and Kafka need %s GB (%v), want %s", got, err, want)
 	}
 }
 
@@ -169,6 +180,7 @@ func TestConstantsMatchTheManual(t *testing.T) {
 		"store, on disk | %g |":         FactBytes,
 		"expires | %g |":                KeyBytes,
 		"in Kafka | %g |":               ArchiveBytes,
+		"orders table, on disk | %g |":  ShelfBytes,
 		"compressed | %g |":             SourceBytes,
 		"live stream | %g |":            OwnBytes,
 	} {
@@ -183,14 +195,18 @@ func TestTheChartsDefaultsAreEnoughForTheVolumeThatItNames(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	l := shop(32_000)
+	l := shop(15_000)
 	l.Facts, l.RecoverAhead = 1100*24*time.Hour, true // the defaults
 	p, err := For(l)
+	serving := l
+	serving.OrdersPerDay = 29_000
+	larger, _ := For(serving)
 	const gbPerGiB = float64(1<<30) / 1e9
 	advice := fmt.Sprintf("enough for %.0f orders a day", l.OrdersPerDay)
 	for text, isEnough := range map[string]bool{
 		"storage: {size: 20Gi, ":             p.Process.DiskGB <= 20*gbPerGiB,
-		"storage: {size: 60Gi}":              p.Serve.DiskGB <= 60*gbPerGiB,
+		"storage: {size: 60Gi}":              larger.Serve.DiskGB <= 60*gbPerGiB,
+		"enough for 29000 orders a day":      true,
 		`requests: {cpu: "1", memory: 1Gi}`:  p.Process.Cores <= 1 && p.Process.MemoryMB <= 1024,
 		"requests: {cpu: 500m, memory: 1Gi}": p.Serve.Cores <= 0.5 && p.Serve.MemoryMB <= 1024,
 		advice:                               true,

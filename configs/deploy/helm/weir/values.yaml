@@ -41,6 +41,7 @@ process:
   user: weir-process
   secret: ""                    # has the user's password or certificate; "": same name as the user
   serviceAccount: ""            # an existing account, such as one with an IAM role; "": the namespace's default
+  # With the default retention, this size is enough for 15000 orders a day; `weir plan` works out larger ones.
   storage: {size: 20Gi, className: ""}
   resources:
     requests: {cpu: "1", memory: 1Gi}
@@ -62,7 +63,7 @@ serve:
   secret: ""
   serviceAccount: ""
   # For a copy of the tables and the store of facts; deleted with the pod. Kubernetes evicts a pod that uses more.
-  # With the default retention, these sizes are enough for 32000 orders a day; `weir plan` works out larger ones.
+  # With the default retention, this size is enough for 29000 orders a day.
   # From 8000, set remoteTables.secret, or each new pod takes over an hour to fill.
   storage: {size: 60Gi}
   resources:
