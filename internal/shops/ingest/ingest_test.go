@@ -204,7 +204,8 @@ func TestSingleEvents(t *testing.T) {
 	want := []string{
 		"orders o-1 " + order,
 		`payments o-1 {"id":"e-2 b","type":"payment.captured","time":"2026-01-31T09:15:40Z","order_id":"o-1"}`,
-		`shipments o-3 {"id":"e-3","type":"shipment.created","time":"2026-01-31T09:16:00Z","order_id":"o-3"}`,
+		`shipments o-3 {"id":"e-3","id_source":"/shop","type":"shipment.created",` +
+			`"time":"2026-01-31T09:16:00Z","order_id":"o-3"}`,
 		"shipments o-4 " + cancelled,
 	}
 	if got := s.written(4); !slices.Equal(got, want) {
