@@ -25,7 +25,7 @@ func (rt *Runtime) balancers(a *assignment) kgo.GroupOpt {
 }
 
 // trackingBalancer wraps a balancer. It reports the outcome of each rebalance to this instance's assignment tracker,
-// and advertises to the group whether this member keeps standby copies, and where it answers view servers.
+// and advertises to the group this member's format, whether it keeps standby copies, and where it answers view servers.
 type trackingBalancer struct {
 	kgo.GroupBalancer
 	a        *assignment
@@ -35,7 +35,7 @@ type trackingBalancer struct {
 func (n trackingBalancer) JoinGroupMetadata(topics []string, has map[string][]int32, generation int32) []byte {
 	raw := n.GroupBalancer.JoinGroupMetadata(topics, has, generation)
 	var meta kmsg.ConsumerMemberMetadata
-	if len(n.metadata) == 0 || meta.ReadFrom(raw) != nil {
+	if meta.ReadFrom(raw) != nil {
 		return raw
 	}
 	meta.UserData = n.metadata

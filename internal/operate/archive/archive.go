@@ -39,6 +39,7 @@ type Keeper struct {
 	day   event.UnixMilli // the last one sent to due
 	due   chan task       // until Run takes it
 
+	group     string       // the orders group
 	forwarded string       // the topic on which the group takes records for its shelf
 	shelvedAt atomic.Int64 // see orders.ArchiveNote
 }
@@ -54,7 +55,7 @@ type task struct {
 // installation with the ACLs of an earlier version must keep working.
 func Open(ctx context.Context, cfg *configs.Config, isGiven func(path string) bool, log *slog.Logger) (*Keeper, error) {
 	k := &Keeper{kafka: cfg.Kafka, topic: cfg.ArchiveTopic().Name, log: log, due: make(chan task, 1),
-		forwarded: cfg.Names().In(topology.Forwarded)}
+		group: cfg.Names().In(topology.GroupOrders), forwarded: cfg.Names().In(topology.Forwarded)}
 	if cfg.Facts.Retention == 0 {
 		return k, nil
 	}

@@ -15,6 +15,7 @@ import (
 	"weir/topology/broker"
 	"weir/topology/client"
 	"weir/topology/event"
+	"weir/topology/retry"
 )
 
 // Kafka's own retention doesn't fit: it counts from when a record was written, and readers don't see it delete.
@@ -91,6 +92,10 @@ func (k *Keeper) sweep(ctx context.Context, t task) error {
 		return err
 	}
 	defer cl.Close()
+	if err := k.awaitUpgrade(ctx, kadm.NewClient(cl)); err != nil {
+		return err
+	}
+
 	began := time.Now()
 	forwarded, err := client.Describe(ctx, kadm.NewClient(cl), k.forwarded)
 	if err != nil && !isRefusal(err) {
@@ -131,6 +136,20 @@ func (k *Keeper) sweep(ctx context.Context, t task) error {
 		k.log.Info("archived orders deleted or anonymized", "orders", changed)
 	}
 	return nil
+}
+
+// awaitUpgrade waits until the group has no older instances. They would make dead letters of the records for the
+// shelf, and archive orders without shelving them.
+func (k *Keeper) awaitUpgrade(ctx context.Context, adm *kadm.Client) error {
+	for pauses := (retry.Growing{First: time.Second, Longest: time.Minute}); ; {
+		isMixed, err := client.HasOlderMember(ctx, adm, k.group)
+		if err != nil || !isMixed {
+			return err
+		}
+		if !retry.Pause(ctx, pauses.Next()) {
+			return errors.New("an older version of weir process is still running; replace it")
+		}
+	}
 }
 
 // shelve sends a pass's orders to their partitions of the group.

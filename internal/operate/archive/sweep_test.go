@@ -1,6 +1,7 @@
 package archive
 
 import (
+	"context"
 	"fmt"
 	"log/slog"
 	"maps"
@@ -8,9 +9,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/processors/orders"
+	"weir/topology/broker"
 	"weir/topology/table"
 )
 
@@ -59,5 +62,40 @@ func TestSweepAppliesADefaultOnlyIfNothingWiderWasSet(t *testing.T) {
 		if _, got := due.settings.Expired(new(table.Order), due.day); got != want {
 			t.Errorf("after %+v: sweeps with %+v", last, due.settings)
 		}
+	}
+}
+
+func TestSweepWaitsForTheLastOlderInstance(t *testing.T) {
+	b, err := broker.Start(broker.Config{Listen: "127.0.0.1:0"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer b.Close()
+	cl, err := kgo.NewClient(kgo.SeedBrokers(b.Addr()))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer cl.Close()
+	adm, k := kadm.NewClient(cl), &Keeper{group: "weir-orders"}
+	if _, err := adm.CreateTopic(t.Context(), 1, 1, nil, "orders"); err != nil {
+		t.Fatal(err)
+	}
+
+	joined := make(chan struct{}, 1)
+	older, err := kgo.NewClient(kgo.SeedBrokers(b.Addr()), kgo.ConsumerGroup(k.group), kgo.ConsumeTopics("orders"),
+		kgo.OnPartitionsAssigned(func(context.Context, *kgo.Client, map[string][]int32) { joined <- struct{}{} }))
+	if err != nil {
+		t.Fatal(err)
+	}
+	<-joined
+	brief, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
+	defer cancel()
+	if err := k.awaitUpgrade(brief, adm); err == nil {
+		t.Error("the sweep began beside an older instance")
+	}
+
+	older.Close()
+	if err := k.awaitUpgrade(t.Context(), adm); err != nil {
+		t.Error(err)
 	}
 }
