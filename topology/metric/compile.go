@@ -79,6 +79,7 @@ func (m *Metric) CountsRows() bool { return m.Session == nil && m.source.event.H
 
 // Addable returns the windows from which longer periods can be added up, finest first. Those are the tumbling ones or,
 // if there are none, the hopping ones. Of these, only the rows that start at a multiple of their length may be added.
+// A metric with neither has the slices of its sliding windows; see IsSliced.
 func (m *Metric) Addable() []Window {
 	for _, kind := range []window.Kind{window.Tumbling, window.Hopping} {
 		all := slices.DeleteFunc(slices.Clone(m.Windows), func(w Window) bool {
@@ -88,7 +89,22 @@ func (m *Metric) Addable() []Window {
 			return all
 		}
 	}
-	return nil
+
+	var all []Window
+	for _, w := range m.Windows {
+		if w.Kind == window.Sliding {
+			slice := window.Window{Kind: window.Tumbling, Size: w.Advance, Advance: w.Advance}
+			all = append(all, Window{slice, w.Name, w.Size + w.Retention})
+		}
+	}
+	slices.SortStableFunc(all, func(a, b Window) int { return compareInts(int64(a.Size), int64(b.Size)) })
+	return all
+}
+
+// IsSliced reports whether a window from Addable stands for the slices of a sliding window. They follow each other like
+// tumbling windows, but are all stored in the sliding window's row.
+func (w Window) IsSliced() bool {
+	return w.Kind == window.Tumbling && strings.HasPrefix(w.Name, "sliding-")
 }
 
 // Overlaps reports whether the metric has only hopping and sliding windows.

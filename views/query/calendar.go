@@ -128,6 +128,9 @@ func (q *Query) Followable() error {
 	case q.unit != nil:
 		return wrong("window", "calendar windows aren't supported in subscriptions; use %s or %s",
 			strings.Join(q.def.windowNames(), ", "), WindowAll)
+	case q.merges() && q.def.tiles[0].IsSliced():
+		return wrong("window", "totals of sliding windows aren't supported in subscriptions; use %s",
+			strings.Join(q.def.windowNames(), ", "))
 	case q.converts:
 		return wrong("convert", "conversion isn't supported in subscriptions")
 	case q.Compare:

@@ -83,12 +83,12 @@ func (c *coverage) addTo(to *Converted, base string) *Converted {
 
 // convert prepares the current row for conversion: it relabels it with the base currency and finds its rate. The key is
 // zero for the base currency. It returns false if there is no rate, so that the row must be left out.
-func (in *scan) convert(row *table.Cell) (key foreignKey, ok bool) {
+func (in *scan) convert(row *table.Cell, at event.UnixMilli) (key foreignKey, ok bool) {
 	x, cover, label := in.table.q.exchange, &in.table.coverage, slices.Index(in.term.def.Labels, currencyLabel)
 	if label < 0 {
 		return key, true
 	}
-	currency, at := in.values[label], in.lastStart
+	currency := in.values[label]
 	if !in.window.Fixed() {
 		at = in.table.plan.Watermark
 	}

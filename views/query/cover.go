@@ -52,7 +52,7 @@ func (q *Query) canCut(s Segment) bool {
 		local := t.Time().In(q.catalogue.CurrentShop().Location())
 		return window.Floor(t, s.Window.Size) == t || units[0].floor(local).Equal(local)
 	}
-	return isBound(s.From) && isBound(s.To) &&
+	return isBound(s.From) && isBound(s.To) && !s.Window.IsSliced() &&
 		!slices.ContainsFunc(q.terms, func(t term) bool { return !t.def.HasSubtotals(s.Window) })
 }
 

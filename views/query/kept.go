@@ -209,7 +209,7 @@ func (r keptRows) load(q *Query, plan Plan) (*Table, error) {
 		return err
 	}
 	for _, s := range plan.Segments {
-		if !s.Window.Fixed() { // its value depends on the watermark
+		if !s.Window.Fixed() || s.Window.IsSliced() { // one row has all times, so it has no pieces
 			t.memory.Release()
 			return r.loadWhole(q, plan)
 		}

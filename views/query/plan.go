@@ -115,6 +115,9 @@ func (q *Query) begins(plan Plan) event.UnixMilli {
 		return plan.Spans[0].From
 	case isStored && w.Fixed() && plan.Watermark != 0:
 		return max(0, window.Floor(plan.Watermark.Add(-w.Retention), w.Advance))
+	case len(plan.Segments) > 0 && plan.Segments[0].Window.IsSliced() && plan.Watermark != 0:
+		w = plan.Segments[0].Window // slices are kept so briefly that nobody expects such a total
+		return max(0, window.Floor(plan.Watermark.Add(-w.Retention), w.Advance))
 	}
 	return 0
 }

@@ -341,6 +341,46 @@ func TestSlidingWindowsAreReadAtTheWatermark(t *testing.T) {
 	}
 }
 
+func TestAMetricWithOnlySlidingWindowsAddsUpItsSlices(t *testing.T) {
+	set, err := metric.Load("own", []byte(`metrics: [{name: logins, on: account.login_failed, value: count,
+  labels: [country], windows: [{every: "sliding-5m:10s", keep: 10m}]}]`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	db, row := querytest.New(), &table.Cell{}
+	for at := noon.Add(-20 * time.Minute); at.Before(noon); at = at.Add(10 * time.Second) {
+		row.Slices = append(row.Slices, &table.Slice{StartMs: at.UnixMilli(), Cell: &table.Cell{Count: 1}})
+	}
+	for _, country := range []string{"DE", "FR"} {
+		db.Set(querytest.Key("logins", "sliding-5m:10s", time.Unix(0, 0), country), row)
+	}
+	db.Watermark(noon)
+
+	_, trail := new(query.Kept).Follow(t.Context())
+	for text, want := range map[string]string{
+		"window=all&from=now-12m":                             "144",
+		"window=all&from=now-3m&to=now-1m&where=country:FR":   "12",
+		"window=all&where=country:FR":                         "90", // all that is kept
+		"window=15m&from=now-15m&to=now&where=country:FR":     "90",
+		"window=all&from=now-1h":                              "is kept for 15m",
+		"window=sliding-5m:10s&from=now-12m&where=country:FR": "29",
+	} {
+		params, _ := url.ParseQuery(text)
+		q, err := query.NewCatalogue(set).Parse("logins", params)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, src := range []query.Metrics{db, trail.Through(db)} {
+			a, err := query.Run(q, src, noon)
+			if err != nil && !strings.Contains(err.Error(), want) {
+				t.Errorf("%s: %v", text, err)
+			} else if err == nil && fmt.Sprint(a.Series[0].Points[0].Value) != want {
+				t.Errorf("%s: got %+v, want %s", text, a.Series, want)
+			}
+		}
+	}
+}
+
 func TestLabelsWithCommasAndSlashes(t *testing.T) {
 	db := querytest.New()
 	db.Add(querytest.Key("items_sold", "1m", noon, "Books%2C used%2Fold", "EUR"), 1, 3)

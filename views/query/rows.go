@@ -75,7 +75,7 @@ func (t *Table) All() ([]Keyed, error) {
 			last = 0
 			for _, b := range buckets {
 				w, _ := t.q.def.window(b.Window)
-				last = max(last, b.Start.Add(w.Size))
+				last = max(last, w.End(b.Start))
 			}
 		}
 	}

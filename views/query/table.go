@@ -104,7 +104,9 @@ func (s Segment) rowOfCut() Segment {
 
 // keys returns the first key of a metric's rows in the segment, and their limit.
 func (s Segment) keys(m *metric.Metric) (start, limit string) {
-	if s.To == endOfTime {
+	if s.Window.IsSliced() {
+		s.From, s.To = metric.Placeholder, metric.Placeholder+1
+	} else if s.To == endOfTime {
 		s.To += 1000
 	}
 	return metric.Range(m.Name, s.Window.Name, s.From, s.To)
@@ -216,6 +218,9 @@ func (t *Table) scan(src Metrics, i int, s Segment, cut *Segment, rows *int) err
 	start, limit := s.keys(term.def)
 	in := scan{table: t, term: term, i: i, window: s.Window, prefix: len(term.def.Name) + 1 + len(s.Window.Name) + 1,
 		reader: term.def.NewReader(src.Progress().Definitions), cut: cut, spare: &table.Cell{}}
+	if s.Window.IsSliced() {
+		in.sliced = &s
+	}
 	return src.Scan(start, limit, func(key string, value []byte) error {
 		t.rowsRead++
 		if *rows++; *rows > t.maxRows {
@@ -238,6 +243,7 @@ type scan struct {
 	i      int
 	window metric.Window
 	cut    *Segment // the part of the window that is wanted; nil for all of it
+	sliced *Segment // the slices that are wanted; nil unless the window IsSliced
 	prefix int      // length of what all keys begin with
 	reader *metric.Reader
 
@@ -263,7 +269,8 @@ func (in *scan) row(key string, value []byte) error {
 		}
 		in.lastText, in.lastStart = strings.Clone(text), event.UnixMilli(at.UnixMilli())
 		expiresAt := in.window.End(in.lastStart).Add(in.window.Retention)
-		if in.expired = in.window.Fixed() && expiresAt <= in.table.plan.Watermark; !in.expired {
+		in.expired = in.window.Fixed() && in.sliced == nil && expiresAt <= in.table.plan.Watermark
+		if !in.expired {
 			in.table.expiresAt = min(in.table.expiresAt, expiresAt)
 		}
 	}
@@ -293,12 +300,34 @@ func (in *scan) row(key string, value []byte) error {
 			return err
 		}
 	}
-	return in.add(in.spare)
+	if in.sliced != nil {
+		return in.addSlices(in.spare.Slices)
+	}
+	return in.add(in.spare, in.lastStart)
 }
 
-// add adds the current row, which matches the query, to its group.
-func (in *scan) add(row *table.Cell) error {
-	bucket := Bucket{in.window.Name, in.lastStart}
+// addSlices adds the wanted slices of the current row, as if each were a row of its own.
+func (in *scan) addSlices(all []*table.Slice) error {
+	labels := slices.Clone(in.values) // a conversion replaces the currency
+	in.spare = &table.Cell{}          // the groups keep the slices' cells
+	for _, s := range all {
+		start := event.UnixMilli(s.StartMs)
+		isExpired := in.window.End(start).Add(in.window.Retention) <= in.table.plan.Watermark
+		if s.Cell == nil || isExpired || start < in.sliced.From || start >= in.sliced.To {
+			continue
+		}
+
+		copy(in.values, labels)
+		if err := in.add(s.Cell, start); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// add adds a cell of the current row, which matches the query, to its group.
+func (in *scan) add(row *table.Cell, start event.UnixMilli) error {
+	bucket := Bucket{in.window.Name, start}
 	if in.cut != nil {
 		if bucket.Start = in.cut.From; !in.cutRow(row) {
 			return nil
@@ -309,7 +338,7 @@ func (in *scan) add(row *table.Cell) error {
 	var minor int64
 	if in.table.q.converts {
 		var ok bool
-		if foreign, ok = in.convert(row); !ok {
+		if foreign, ok = in.convert(row, start); !ok {
 			return nil
 		}
 		if foreign.rate != 0 {
