@@ -111,14 +111,14 @@ func (m *Monitor) Check(def *metric.Metric) error {
 		require(false, "metric", "there is no metric %q; `weir query` lists all figures", m.Metric)
 		return errors.Join(errs...)
 	}
-	require(def.Kind != metric.Top, "metric", "%s is a top list, which has no single value", def.Name)
 	if def.Kind == metric.Quantiles {
 		require(m.Quantile > 0 && m.Quantile <= 1, "quantile", "choose one between 0 and 1, such as 0.95")
 	} else {
 		require(m.Quantile == 0, "quantile", "%s has no quantiles; remove this field", def.Name)
 	}
 	step := m.StepOf(def)
-	require(step != 0, "for", "%s keeps no window for that long; shorten it, or raise the metric's keep", def.Name)
+	isKept := step != 0 && (len(def.Addable()) == 0 || shortestWindow(def, period) != 0)
+	require(isKept, "for", "%s keeps no window for that long; shorten it, or raise the metric's keep", def.Name)
 	require(step == 0 || period%step == 0, "for", "must be a multiple of %s, the shortest window of %s for such a period",
 		window.FormatSpan(step), def.Name)
 	if m.IsFixed() {

@@ -123,7 +123,11 @@ func (t *test) runLatest() (result, error) {
 			break
 		}
 		var earlier result
-		if earlier, err = t.run(end.Add(-back), length); earlier.Firing {
+		earlier, err = t.run(end.Add(-back), length)
+		if _, notKept := query.IsParam(err); notKept {
+			return r, nil
+		}
+		if earlier.Firing {
 			r = earlier // the incident keeps the figures that met the condition
 			r.Recovery = t.figureOf(latest)
 		}
@@ -308,7 +312,8 @@ func (t *test) run(end time.Time, length time.Duration) (result, error) {
 		if r.decisive = t.limit; t.isFiring {
 			r.decisive = t.recovery
 		}
-		if scale := float64(length) / float64(t.m.Period()); t.def.Kind == metric.Count || t.def.Kind == metric.Sum {
+		if t.isCount() && t.def.Kind != metric.Distinct {
+			scale := float64(length) / float64(t.m.Period())
 			r.Limit, r.decisive = r.Limit*scale, r.decisive*scale
 		}
 		isEqual := math.Abs(r.Value-r.decisive) < 1e-12 // 7 of 100 isn't below 7%, whatever the rounding

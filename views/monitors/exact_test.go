@@ -10,6 +10,7 @@ import (
 	"weir/internal/dev/testkit/querytest"
 	"weir/topology/metric"
 	"weir/topology/rulebook"
+	"weir/topology/table"
 	"weir/views/monitors"
 	"weir/views/query"
 )
@@ -42,6 +43,52 @@ func TestAHoppingMetricWithoutOrdersIsMonitoredByWholeWindows(t *testing.T) {
 	r := s.evaluate(s.monitor("metric: logins, when: above, limit: 1, for: 14m"), noon, false)
 	if got := outcome(r); !strings.HasPrefix(got, "firing: 14 in") {
 		t.Error(got)
+	}
+}
+
+func TestASlidingMetricWithoutOrdersIsMonitoredByItsSlices(t *testing.T) {
+	s := newShop(t)
+	set, err := metric.Load("own", []byte(`metrics: [{name: logins, on: account.login_failed, value: count,
+  windows: [{every: "sliding-5m:10s", keep: 5m}]}]`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.Catalogue = query.NewCatalogue(set)
+	row := &table.Cell{}
+	for at := noon.Add(-10 * time.Minute); at.Before(noon); at = at.Add(10 * time.Second) {
+		row.Slices = append(row.Slices, &table.Slice{StartMs: at.UnixMilli(), Cell: &table.Cell{Count: 1}})
+	}
+	s.rows.Set(querytest.Key("logins", "sliding-5m:10s", time.Unix(0, 0)), row)
+
+	r := s.evaluate(s.monitor("metric: logins, when: above, limit: 29, for: 5m"), noon, false)
+	if got := outcome(r); !strings.HasPrefix(got, "firing: 30 in") {
+		t.Error(got)
+	}
+	// The minutes before the period are no longer kept, which mustn't keep the incident open.
+	if r := s.evaluate(s.monitor("metric: logins, when: above, limit: 30, for: 5m"), noon, true); !r.Known || r.Firing {
+		t.Errorf("after the recovery: %+v", r)
+	}
+	if p := s.preview("metric: logins, when: above, limit: 29, for: 5m"); len(p.Fired) > 0 {
+		t.Errorf("the preview has no past to test, but has %+v", p.Fired)
+	}
+	_, err = monitors.Parse(s.Catalogue, "test", []byte("monitors: [{id: m, metric: logins, when: above, limit: 1}]"))
+	if err == nil || !strings.Contains(err.Error(), "keeps no window for that long") {
+		t.Errorf("an hour of slices that are kept for minutes: %v", err)
+	}
+}
+
+func TestAMonitorOnATopListWatchesItsTotal(t *testing.T) {
+	s, stored := newFactsShop(t)
+	for _, id := range []string{"mug", "cup", "pot"} {
+		stored.Send(t, noon.Add(-5*time.Minute), "order.created", id,
+			`"items":[{"product_id":"`+id+`","quantity":2,"price":"5.00"}]`)
+	}
+	for where, want := range map[string]string{"": "6", "product_id:mug": "2"} {
+		fields := `metric: top_products, when: above, limit: 1, for: 15m, where: ["` + where + `"]`
+		got := outcome(s.evaluate(s.monitor(fields), noon, false))
+		if !strings.HasPrefix(got, "firing: The total of all entries was "+want+" in") {
+			t.Errorf("%q: %s", where, got)
+		}
 	}
 }
 

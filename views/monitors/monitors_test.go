@@ -90,7 +90,7 @@ func TestMistakesNameTheirLineAndFix(t *testing.T) {
 		"metric: orders\nwhen: below_normal\nwhere: [contry:FR]":       `where: unknown field "contry"`,
 		"metric: orders\nwhen: below_normal\nwhere: [customer_id:c-1]": "customer_id is personal data",
 		"metric: orders\nwhen: below_normal\nlimt: 3":                  "limt",
-		"metric: top_products\nwhen: below_normal":                     "is a top list",
+		"metric: top_products\nwhen: above\nlimit: 5%":                 "limit: write a plain number",
 		"metric: time_to_pay\nwhen: above_normal":                      "quantile: choose one",
 
 		"metric: net_sales\nwhen: below\nlimit: 5%":                  "limit: write a plain number",

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"weir/internal/figures/facts/figures"
-	"weir/topology/metric"
 	"weir/topology/monitor"
 	"weir/topology/window"
 	"weir/views/query"
@@ -200,8 +199,7 @@ func (t *test) grain() (grain, kept time.Duration) {
 		}
 	}
 	// Hourly rows of counts and sums have subtotals.
-	if grain == time.Hour && t.m.Period()%time.Hour != 0 && t.def.Kind != metric.Quantiles &&
-		t.def.Kind != metric.Distinct {
+	if grain == time.Hour && t.m.Period()%time.Hour != 0 && !t.def.IsEstimated() {
 		grain = quarter
 	}
 	return max(grain, quarter), kept

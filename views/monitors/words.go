@@ -43,6 +43,8 @@ func (t *test) figureOf(r result) string {
 	}
 	if t.m.Quantile != 0 {
 		text = "The p" + decimal(t.m.Quantile*100) + " was " + text
+	} else if t.def.Kind == metric.Top {
+		text = "The total of all entries was " + text
 	}
 	return text
 }

@@ -122,7 +122,7 @@ func (s *Routes) describe(schema *facts.Schema, set *metric.Set) *described {
 	for _, f := range figures.All(set) {
 		out.figures = append(out.figures, FigureInfo{Name: f.Name, Description: f.Help, Kind: f.Kind, Unit: f.Unit,
 			Table: f.Over[0].Table.String(), Fields: f.Fields(schema), Live: set.Lookup(f.Name) != nil,
-			Stock: f.IsStock, Normal: f.Kind != metric.Top && f.LaterField(set, nil) == "",
+			Stock: f.IsStock, Normal: f.LaterField(set, nil) == "",
 			Title: figures.Title(f.Name), Listed: figures.IsListed(set, f.Name), ReplacedBy: figures.ReplacedBy(set, f.Name)})
 	}
 	s.overview.described.Store(out)

@@ -48,7 +48,7 @@ export function Actions({ view, period, draw }: { view: View; period: Period | n
   return (
     <>
       {period && <Share view={view} period={period} />}
-      {metric.kind !== 'top' && <AlertMe metric={metric.name} where={byLabel(where)} quantile={Number(quantile)} />}
+      <AlertMe metric={metric.name} where={byLabel(where)} quantile={Number(quantile)} />
       <AddToBoard of={{ show: 'chart', ...pinOf(view), ...split }} />
     </>
   )

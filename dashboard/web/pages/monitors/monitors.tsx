@@ -116,7 +116,7 @@ function Linked({ all, onSaved }: { all: api.CurrentMonitor[]; onSaved: () => vo
 /** Renders the ways to add a monitor: the dialog for a chosen figure, or YAML. */
 function New() {
   const metrics: api.MetricInfo[] = useAsk('/v1/metrics').data?.metrics ?? []
-  const all = [...metrics, ...(facts.value?.figures ?? [])].filter(m => m.kind !== 'top').map(m => m.name)
+  const all = [...metrics, ...(facts.value?.figures ?? [])].map(m => m.name)
   const names = [...new Set(all)]
     .filter(name => isOffered(name) && !isDetail(name))
     .sort((a, b) => Number(b === SALES) - Number(a === SALES) || titleOf(a).localeCompare(titleOf(b)))

@@ -63,7 +63,7 @@ func (s Sources) Baseline(ctx context.Context, ranges *normal.Ranges, req Reques
 	for _, c := range req.Where {
 		fields = append(fields, c.Field)
 	}
-	if !ok || f.Kind == metric.Top || extent.Partial && !extent.Behind || f.LaterField(set, req.Where, by...) != "" ||
+	if !ok || extent.Partial && !extent.Behind || f.LaterField(set, req.Where, by...) != "" ||
 		slices.ContainsFunc(fields, func(name string) bool { return IsPersonal(r.Source.Schema(), name) }) {
 		return &normal.Baseline{}, nil
 	}

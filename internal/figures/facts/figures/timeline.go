@@ -51,7 +51,8 @@ func (req Request) Between(from, to time.Time, window string) Request {
 // monitors and PromQL, so it has no limit on points, and doesn't look for the orders that sales leave out.
 type Timeline struct{ r *reading }
 
-// Timeline reads a request from the facts, without a comparison.
+// Timeline reads a request from the facts, without a comparison. A top list has only its total, unless the request has
+// the parameter top.
 func (s Sources) Timeline(ctx context.Context, req Request) (Timeline, error) {
 	q, err := s.parse(req)
 	if err != nil {
@@ -59,6 +60,9 @@ func (s Sources) Timeline(ctx context.Context, req Request) (Timeline, error) {
 	}
 	if !q.hasFigure {
 		return Timeline{}, NotFound(s.Catalogue.Set(), req.Name)
+	}
+	if !req.Params.Has("top") {
+		q.figure.Of = ""
 	}
 	shared, err := s.Facts()
 	if err != nil {
