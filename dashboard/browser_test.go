@@ -133,7 +133,7 @@ func TestBrowserShowsWhatChanges(t *testing.T) {
 	p := startBrowser(t).open(s.url+"/overview", 1280, 900)
 	p.until("revenue in the currency of most orders", tileOf("Money captured"), "€6,000.00")
 	p.until("what it leaves out", `document.querySelector('[aria-label^=Money].tile .board-gaps').textContent`,
-		"EUR payments only, 86%")
+		"EUR payments only, 86%. Other currencies: $420.00")
 	p.until("orders", tileOf("Orders"), "2,100")
 	p.until("payment success", tileOf("Payment success"), "95.0%")
 	p.until("the freshness chip", `document.querySelector('.fresh').textContent.split('·')[0]`, "Live")

@@ -128,7 +128,8 @@ func TestBrowserFiltersAllPanels(t *testing.T) {
 	p.pick("value", "us")
 	p.click("dialog form .pri")
 	p.until("the region in the address", address("where"), "region:us")
-	p.until("no euros there", `document.querySelector('.tile .board-gaps')?.textContent`, "EUR payments only, 0%")
+	p.until("no euros there", `document.querySelector('.tile .board-gaps')?.textContent.split(':')[0]`,
+		"EUR payments only, 0%. Other currencies")
 	p.pick("Currency", "USD")
 	p.until("its dollars", `String(/^\$[1-9]/.test(`+tileOf("Money captured")+`))`, "true")
 	p.noErrors()

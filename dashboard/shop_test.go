@@ -50,7 +50,7 @@ func TestBrowserShowsTheShopsDaysInItsCurrency(t *testing.T) {
 	p.until("the comparison", comparison, "A week earlier")
 	p.until("today's revenue", tileOf("Money captured"), "₹600.00")
 	p.until("what it leaves out", `document.querySelector('.tile[aria-label^=Money] .board-gaps').textContent`,
-		"67% of payments, no rate for GBP")
+		"67% of payments, no rate for GBP. Totals before conversion: £5.00")
 	p.until("no change, because only today lacks a rate", captionOf("Money captured"), "")
 	p.visit(s.url + "/overview?range=today&currency=INR")
 	p.until("the exact amount", tileOf("Money captured")+" + "+captionOf("Money captured"),

@@ -11,11 +11,14 @@ export function money(at) {
     const { browser, shop } = at(), page = await open(browser, shop.url + '/overview?range=24h&currency=CAD')
     await shows(page, 'Canadian dollars', text(SALES + ' .v'), /^CA\$\d/)
     await page.selectOption('[aria-label=Currency]', '')
-    await agrees(page, 'what sales cover', text(SALES + ' .board-gaps'), async () => {
+    await agrees(page, 'what sales cover', text(SALES + ' .board-gaps') + `?.split('. ')[0]`, async () => {
       const range = await paramsOf(page, SALES + ' .v a'), times = `from=${range.get('from')}&to=${range.get('to')}`
       const { converted } = await shop.get(`/v1/metrics/total_sales?source=facts&window=all&convert=true&${times}`)
       return `${converted.currency} orders only, ${Math.round(100 * converted.count / converted.of)}%`
     })
+    await shows(page, 'the other currencies', text(SALES + ' .board-gaps'), /Other currencies: .*CA\$\d/)
+    await page.goto(shop.url + '/?show=days')
+    await shows(page, 'the other currencies on Home', text('.today-others'), /^Other currencies: .*CA\$\d/)
     await close(page)
   })
 

@@ -4,7 +4,7 @@ import type * as api from 'weir/api'
 import * as f from '../../format.js'
 import { Fragment, h } from '../../html.js'
 import { Delta, relative } from '../../parts.js'
-import { coverageNote } from '../../shop.js'
+import { ownTotals, shareNote } from '../../shop.js'
 import { isAboutUnpaid } from '../../ui/figures.js'
 import { totalLoss } from '../../ui/items.js'
 import { Warnings } from '../../ui/notes.js'
@@ -53,6 +53,7 @@ export const Lead = (props: Compared & { name: string; period: string; href: str
     <dd>
       <Value href={props.href} text={props.of.text} />
     </dd>
+    {ownTotals(props.of.answer) && <dd class="today-others">{ownTotals(props.of.answer)}</dd>}
     <dd class="today-change">
       <Change {...props} />
     </dd>
@@ -74,7 +75,7 @@ export function Loss({ day, of, children }: { day: Day; of: api.Incident[]; chil
 
 /** Says if a figure couldn't be loaded, or leaves out a currency or many unpaid orders. */
 export function Note({ of, name }: { of: Figure; name: string }) {
-  const note = of.asked.error ? 'couldn’t refresh. Retrying automatically.' : coverageNote(of.answer)
+  const note = of.asked.error ? 'couldn’t refresh. Retrying automatically.' : shareNote(of.answer)
   return (
     <>
       {note && <p class="today-notes">{`${name}: ${note}`}</p>}
