@@ -84,7 +84,8 @@ func nextAnswer(last *answer, r route.Response, s shape, clocks []string, askedA
 		isUnsettled: meta.IsFilling() || meta.Loading || meta.Warning != "" && meta.Warning != query.TooManySeries,
 		fresh: Freshness{Watermark: meta.Watermark, AsOf: meta.AsOf, CaughtUpAt: meta.CaughtUpAt,
 			LagRecords: meta.LagRecords, Partitions: Partitions(meta.Partitions),
-			AwaitingOrder: meta.AwaitingOrder}.limitedIf(meta.Limited)}
+			AwaitingOrder: meta.AwaitingOrder,
+		}.marked(marks{isPartial: meta.Partial, isLoading: meta.Loading, isLimited: meta.Limited})}
 }
 
 // failedAnswer keeps the last body only if the problem may pass.

@@ -231,6 +231,10 @@ components:
           caught_up_at: {$ref: '#/components/schemas/timeOrNull'}
           lag_records: {type: integer}
           partitions: {$ref: '#/components/schemas/partitions'}
+          awaiting_order: {type: integer, description: 'events that wait for their order'}
+          partial: {type: boolean, description: 'the rows are incomplete'}
+          loading: {type: boolean, description: 'history is still loading'}
+          warning: {type: string, description: 'set if the rows lack series because of max_series'}
     delta:
       name: delta
       summary: The changes between the sequence numbers `from` and `to`.
@@ -258,9 +262,13 @@ components:
           caught_up_at: {$ref: '#/components/schemas/timeOrNull'}
           lag_records: {type: integer}
           partitions: {$ref: '#/components/schemas/partitions'}
+          awaiting_order: {type: integer, description: 'events that wait for their order'}
+          partial: {type: boolean, description: 'the rows are incomplete'}
+          loading: {type: boolean, description: 'history is still loading'}
+          warning: {type: string, description: 'set if the rows lack series because of max_series'}
     gap:
       name: gap
-      summary: The client missed too many changes to merge; a new snapshot follows.
+      summary: The client missed too many changes, or the rows now have another source; a new snapshot follows.
       payload: {$ref: '#/components/schemas/about'}
     tick:
       name: tick
@@ -277,6 +285,7 @@ components:
           caught_up_at: {$ref: '#/components/schemas/timeOrNull'}
           lag_records: {type: integer}
           partitions: {$ref: '#/components/schemas/partitions'}
+          awaiting_order: {type: integer, description: 'events that wait for their order'}
     error:
       name: error
       summary: A subscription was rejected or exceeded a limit, or a frame was invalid.

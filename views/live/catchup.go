@@ -29,7 +29,7 @@ func (c *cohort) join(s *subscription, epoch string, seq uint64) error {
 	if c.record(s); err != nil && !errors.Is(err, errUnanswered) {
 		return err
 	}
-	if s.mayMove && c.metrics.needsFacts() {
+	if s.movable != nil && c.metrics.needsFacts() {
 		return errInexact
 	}
 	if c.subs[s] = struct{}{}; !c.loaded {
@@ -78,6 +78,15 @@ func (c *cohort) pause(s *subscription, paused bool) {
 	if !paused {
 		c.catchUp(s)
 	}
+	if !paused && s.movable != nil { // it may have missed a move
+		c.nudge()
+	}
+}
+
+func (c *cohort) isPaused(s *subscription) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return s.paused
 }
 
 // catchUp sends a subscriber that missed deltas one merged delta, or a gap and a new snapshot where too much passed.

@@ -68,7 +68,7 @@ type subscription struct {
 	cohort  *cohort
 	sent    uint64 // sequence number that the client will hold once its queue is written; 0 before the snapshot
 	paused  bool
-	mayMove bool         // the route can answer it instead; see errInexact
+	movable *clientFrame // its request, if the route can answer it instead; see errInexact
 	masks   bool         // its filter had masks, whose values no problem may quote
 	audit   *route.Audit // what was last recorded for it; belongs to cohort.mu
 }
@@ -192,12 +192,29 @@ func (c *cohort) turn(tell bool) error {
 		return err
 	}
 	c.traced = append(c.traced, traced...)
-	return c.publish()
+	if err := c.publish(); err != nil {
+		return err
+	}
+	c.moveInexact()
+	return nil
+}
+
+// moveInexact hands the subscribers over to the route once the stream's rows are no longer exact, as if they had
+// subscribed only now. The caller holds c.mu.
+func (c *cohort) moveInexact() {
+	if c.metrics == nil || !c.metrics.needsFacts() {
+		return
+	}
+	for s := range c.subs {
+		if s.movable != nil && !s.paused {
+			c.hub.wait.Go(func() { s.conn.contain(func() { s.conn.move(s) }) })
+		}
+	}
 }
 
 // refresh brings the feed up to date and numbers the change. Caller holds c.mu.
 func (c *cohort) refresh() error {
-	began, shown, wasLimited := time.Now(), c.shown(), c.metrics.isLimited()
+	began, shown, marked := time.Now(), c.shown(), c.metrics.marks()
 	ops, err := c.refreshFeed()
 	if c.response == nil {
 		c.hub.stats.refresh.Observe(time.Since(began).Seconds())
@@ -209,7 +226,7 @@ func (c *cohort) refresh() error {
 	if err != nil {
 		return err
 	}
-	if c.loaded && len(ops) == 0 && c.shown() == shown && c.metrics.isLimited() == wasLimited {
+	if c.loaded && len(ops) == 0 && c.shown() == shown && c.metrics.marks() == marked {
 		return nil
 	}
 	if c.isRefused = c.isRefused || !c.account(ops); c.isRefused {

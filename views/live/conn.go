@@ -64,7 +64,7 @@ type pings struct {
 	pong []byte // what the client's ping held; nil: it sent none
 }
 
-// conn is one client. Its reader owns hello, the bucket and changes of subs. There is no writer while nothing waits: the first
+// conn is one client. Its reader owns hello and the bucket. There is no writer while nothing waits: the first
 // frame that is queued starts one, which ends when the queue is empty. Everything else is under mu.
 type conn struct {
 	hub      *Hub
@@ -80,6 +80,10 @@ type conn struct {
 	bucket              bucket
 	memory, queueMemory *fair.Hold
 	credential          access.Check // nil: whoever connects may do everything
+
+	// changing is held while subscriptions are made, paused or ended, so that a move never overlaps a client's request.
+	// It is taken before all other locks.
+	changing sync.Mutex
 
 	mu           sync.Mutex
 	token        string // of hello
@@ -255,6 +259,8 @@ func (c *conn) remove(s *subscription) bool {
 
 // releaseAll empties the connection.
 func (c *conn) releaseAll() []*subscription {
+	c.changing.Lock()
+	defer c.changing.Unlock()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	subs := c.subs

@@ -17,6 +17,7 @@ import (
 	"weir/topology/event"
 	"weir/topology/metric"
 	"weir/views/query"
+	"weir/views/route"
 )
 
 // MetricTopics serves topics metrics/<name> with the parameters of the query API.
@@ -99,6 +100,9 @@ type metricFeed struct {
 	src query.Metrics
 	now func() time.Time
 
+	routes     *route.Server // nil if the hub follows none
+	wasLoading atomic.Bool   // when the rows were read
+
 	mu    sync.Mutex // guards dirty, all
 	dirty map[query.Bucket]struct{}
 	all   bool
@@ -124,10 +128,24 @@ func (f *metricFeed) needsFacts() bool {
 	return hasFigure
 }
 
-// isLimited reports whether the rows lack series because of max_series. It may be called on nil.
-func (f *metricFeed) isLimited() bool { return f != nil && f.table != nil && f.table.IsLimited() }
+// marks returns why the rows are incomplete. It may be called on nil.
+func (f *metricFeed) marks() marks {
+	if f == nil || f.table == nil {
+		return marks{}
+	}
+	return marks{isPartial: f.fresh.Meta().Partial, isLoading: f.wasLoading.Load(), isLimited: f.table.IsLimited()}
+}
 
-func (f *metricFeed) Freshness() Freshness { return f.heldRows.Freshness().limitedIf(f.isLimited()) }
+func (f *metricFeed) Freshness() Freshness { return f.heldRows.Freshness().marked(f.marks()) }
+
+// isLoading reports whether the API would now answer the same query with meta.loading.
+func (f *metricFeed) isLoading() bool {
+	if f.routes == nil {
+		return false
+	}
+	path := "/v1/metrics/" + f.query.Load().Def.Name
+	return f.routes.IsLoading(&url.URL{Path: path, RawQuery: url.Values(f.filter).Encode()})
+}
 
 func (f *metricFeed) Info() json.RawMessage {
 	q := f.query.Load()
@@ -208,6 +226,7 @@ func (f *metricFeed) refresh(ctx context.Context, dirty map[query.Bucket]struct{
 		f.query.Store(q)
 		f.of, all = set, true
 	}
+	isLoading := f.isLoading() // first, so that rows from before the end of loading are still marked
 	q, progress := f.query.Load(), f.src.Progress()
 	plan, err := q.Plan(progress, f.now())
 	if err != nil {
@@ -252,6 +271,7 @@ func (f *metricFeed) refresh(ctx context.Context, dirty map[query.Bucket]struct{
 		}
 	}
 	f.fresh = progress
+	f.wasLoading.Store(isLoading)
 	if q.Window == query.WindowAll {
 		return f.renderAll(len(touched) > 0 || before != progress.Watermark)
 	}

@@ -128,15 +128,20 @@ type Freshness struct {
 	Partitions Partitions `json:"partitions"`
 
 	AwaitingOrder int64 `json:"awaiting_order,omitempty"`
-	// Partial and Warning are set if the rows lack series because of a metric's max_series.
+	// Partial and Loading are as in query.Meta. Warning is set if the rows lack series because of max_series.
 	Partial bool   `json:"partial,omitempty"`
+	Loading bool   `json:"loading,omitempty"`
 	Warning string `json:"warning,omitempty"`
 }
 
-// limitedIf returns the freshness with the warning about max_series, if that applies.
-func (f Freshness) limitedIf(isLimited bool) Freshness {
-	if isLimited {
-		f.Partial, f.Warning = true, query.TooManySeries
+// marks say why an answer is incomplete.
+type marks struct{ isPartial, isLoading, isLimited bool }
+
+// marked returns the freshness with the marks that the API would give the same answer.
+func (f Freshness) marked(m marks) Freshness {
+	f.Partial, f.Loading = m != marks{}, m.isLoading
+	if m.isLimited {
+		f.Warning = query.TooManySeries
 	}
 	return f
 }
@@ -189,6 +194,11 @@ type deltaBody struct {
 	// ServerTime is when the frame was made: what passes until it arrives is delay of the server, the network and the client.
 	ServerTime time.Time `json:"server_time"`
 	Freshness
+}
+
+type gapFrame struct {
+	Type string `json:"type"`
+	ID   string `json:"id"`
 }
 
 type goawayFrame struct {

@@ -14,6 +14,9 @@ func (c *conn) handle(f *clientFrame) bool {
 		c.close(CloseMalformed, "the first frame must be hello")
 		return false
 	}
+
+	c.changing.Lock()
+	defer c.changing.Unlock()
 	switch f.Type {
 	case "hello":
 		return c.hello(f)
@@ -74,7 +77,30 @@ func (c *conn) welcome() {
 	}})
 }
 
-// subscribe makes a subscription or tells why not.
+// move replaces a subscription to the streaming metrics with one to the route. The client gets a gap, and then the
+// route's snapshot. A subscription that has ended or is paused stays as it is.
+func (c *conn) move(s *subscription) {
+	c.changing.Lock()
+	defer c.changing.Unlock()
+	if s.cohort.isPaused(s) || !c.release(s) {
+		return
+	}
+
+	s.cohort.leave(s)
+	c.send(gapFrame{Type: "gap", ID: s.id})
+	if hadMasks, err := c.trySubscribe(s.movable, true); err != nil {
+		c.refuse(s.id, err, hadMasks)
+	}
+}
+
+// subscribeStream is like subscribe, for a stream, whose subscriptions don't come through handle.
+func (c *conn) subscribeStream(f *clientFrame) {
+	c.changing.Lock()
+	defer c.changing.Unlock()
+	c.subscribe(f)
+}
+
+// subscribe makes a subscription or tells why not. The caller holds c.changing.
 func (c *conn) subscribe(f *clientFrame) {
 	try := func() (hadMasks bool, err error) {
 		hadMasks, err = c.trySubscribe(f, false)
@@ -132,6 +158,7 @@ func (c *conn) trySubscribe(f *clientFrame, needsFacts bool) (hadMasks bool, _ e
 			feed, err = c.hub.topicsFor(private).Open(f.Topic, filter)
 		}
 		if streamed, ok := feed.(*metricFeed); ok && c.hub.responses.hasRoutes() {
+			streamed.routes = c.hub.responses.routes.Load()
 			isRoute, mayMove = streamed.needsFacts(), true
 		}
 		if isRoute || c.hub.responses.takesOver(f.Topic, err) {
@@ -149,8 +176,10 @@ func (c *conn) trySubscribe(f *clientFrame, needsFacts bool) (hadMasks bool, _ e
 		c.hub.subsOf.release(by)
 		return hadMasks, err
 	}
-	s := &subscription{id: f.ID, conn: c, client: by, cohort: co, masks: hadMasks,
-		mayMove: mayMove && !isRoute}
+	s := &subscription{id: f.ID, conn: c, client: by, cohort: co, masks: hadMasks}
+	if mayMove && !isRoute {
+		s.movable = &clientFrame{ID: f.ID, Topic: f.Topic, Filter: f.Filter, IntervalMS: f.IntervalMS}
+	}
 	c.mu.Lock()
 	c.subs = append(c.subs, s)
 	c.mu.Unlock()

@@ -84,7 +84,7 @@ func (h *Hub) Stream(w http.ResponseWriter, r *http.Request) {
 	c.contain(func() {
 		c.welcome()
 		for i := range subs {
-			c.subscribe(&subs[i])
+			c.subscribeStream(&subs[i])
 		}
 	})
 	c.keepStream(r.Context(), subs)
@@ -112,7 +112,7 @@ func (c *conn) keepStream(ctx context.Context, subs []clientFrame) {
 		c.mu.Unlock()
 		for _, f := range subs {
 			if f.Resume = nil; slices.Contains(ids, f.ID) && ctx.Err() == nil {
-				c.contain(func() { c.subscribe(&f) })
+				c.contain(func() { c.subscribeStream(&f) })
 			}
 		}
 	}

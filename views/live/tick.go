@@ -26,6 +26,7 @@ func (h *Hub) ticking(ctx context.Context) error {
 		}
 		panics.Contain(h.log, panics.Live, func() { h.tick(ctx, now) })
 		panics.Contain(h.log, panics.Live, func() { h.responses.tick(time.Now()) })
+		panics.Contain(h.log, panics.Live, h.noticeLoading)
 		h.dropCohorts(now)
 		h.forgetShortages(now)
 	}
@@ -60,6 +61,15 @@ func (h *Hub) tick(ctx context.Context, now time.Time) {
 		}
 		if len(batch) == tickBatch && !retry.Pause(ctx, pause) {
 			return
+		}
+	}
+}
+
+// noticeLoading wakes the cohorts of streaming metrics when loading begins or ends, because no row changes with that.
+func (h *Hub) noticeLoading() {
+	for _, c := range h.allCohorts() {
+		if f := c.metrics; f != nil && f.isLoading() != f.wasLoading.Load() {
+			c.nudge()
 		}
 	}
 }
