@@ -23,9 +23,23 @@ export function lastOrder(watermark: number) {
   return watermark - last > STOPPED_MS ? last : 0
 }
 
-/** Returns how far the figures reach. After an import, the watermark takes a while to reach the last order. */
+/**
+ * Returns where the data of a shop with only imported files ends, and 0 for other shops. weir knows that end only to
+ * the hour, so an order in the last hour stands for it.
+ */
+export function importEnd() {
+  const [last, end] = [facts.value?.last_order, shop.value.imported_to].map(time => Date.parse(time ?? ''))
+  if (!shop.value.imports_only || !(last < Date.now() && end < Date.now())) return 0
+  return end - last <= 3600e3 ? last : end - 1
+}
+
+/**
+ * Returns how far the figures reach. After an import, the watermark takes a while to reach the last order. After an
+ * undo, it stays where the removed events were.
+ */
 export function reached(watermark: number) {
   const last = Date.parse(facts.value?.last_order ?? '')
+  if (watermark > Date.parse(shop.value.imported_to ?? '')) return importEnd() || watermark
   return shop.value.imports_only && last > watermark && last < Date.now() ? last : watermark
 }
 

@@ -108,9 +108,13 @@ func (p Progress) Delay(now time.Time) string {
 // Now returns the event time that relative ranges count back from, or 0 if there is none. That is the watermark, except
 // in a shop that has only imported files. Its first import has no watermark until its partitions count as idle, and
 // then the watermark rests on the last order, which a range up to it would lack. So such a shop is at the end of its
-// imports, which is rounded up to the hour, but never ahead of the clock.
+// imports, which is rounded up to the hour, but never ahead of the clock. An undo moves that end back, although the
+// watermark stays.
 func (p Progress) Now() event.UnixMilli {
 	end := event.UnixMilli(p.Imports.GetImportedToMs())
+	if p.Imports.GetLiveMs() == 0 && end != 0 && end < p.Watermark {
+		return end
+	}
 	if at := p.CurrentAt(); !at.IsZero() {
 		end = min(end, event.UnixMilli(at.UnixMilli()))
 	}

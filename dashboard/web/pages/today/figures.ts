@@ -5,7 +5,7 @@ import { query, useLive } from '../../api.js'
 import * as f from '../../format.js'
 import { ordersLink } from '../../links.js'
 import { written } from '../../model.js'
-import { facts, figureOf, lastOrder } from '../../range.js'
+import { facts, figureOf, importEnd, lastOrder } from '../../range.js'
 import { type Need, isKnown, useHas } from '../../ui/has.js'
 import { nameOf } from '../../ui/names.js'
 import { catalogue, fresh, metricOf, ordersAt } from '../../store.js'
@@ -24,8 +24,8 @@ export interface Day {
   end: number
   /** How far the data reaches, to the minute. For a day that is over, it is the day's end. */
   now: number
-  /** Orders are ahead of the watermark, as just after an import. The API's `now` is then too early. */
-  isAhead: boolean
+  /** `now` isn't the API's `now`, as after an import, so ranges can't be relative. */
+  isFixed: boolean
   /** The data isn't current, as after the import of a file. */
   past: boolean
 }
@@ -83,14 +83,17 @@ export function useDay(): Day | null {
   const hours = useMetric(dormant && !last ? 'orders' : null, { window: '1h' })
   if (!mark || (dormant && !last && !hours.answer && !hours.asked.error)) return null
   // The watermark waits for the slowest stream, such as an export's payments. An order with a future date is ignored.
-  const now = last <= Date.now() ? Math.max(mark, Math.floor(last / MINUTE) * MINUTE) : mark
+  const streamed = last <= Date.now() ? Math.max(mark, last) : mark
+  // An undo doesn't move the watermark back, so imported files decide for themselves where they end.
+  const now = Math.floor((importEnd() || streamed) / MINUTE) * MINUTE
   const counted = Date.parse(hours.points.filter(p => Number(p.value) > 0).at(-1)?.start ?? '')
   const isOld = Date.now() - now > HOUR
   const hasEnded = dormant || (isOld && last < f.startOfDay(now) && Date.now() >= f.startOfDay(now, 1))
   const newest = hasEnded ? last || counted : recent.answer ? 0 : lastOrder(now)
   const at = newest ? Math.min(now, newest) : now
   const [start, end] = [f.startOfDay(at), f.startOfDay(at, 1)]
-  return { start, end, now: Math.min(now, end), past: !!newest || isOld, isAhead: now - mark > MINUTE || mark < start }
+  const isFixed = !!importEnd() || now - mark > MINUTE || mark < start
+  return { start, end, now: Math.min(now, end), past: !!newest || isOld, isFixed }
 }
 
 /** Returns the range of the day so far, or of the same hours some days before. Relative ends keep the URL stable. */
@@ -98,7 +101,7 @@ export function soFar(day: Day, daysBack = 0) {
   const from = f.startOfDay(day.start, -daysBack)
   if (day.now === day.end) return { from: iso(from), to: iso(f.startOfDay(from, 1)) }
   if (!daysBack) return { from: iso(from), to: day.past ? iso(day.end) : undefined }
-  if (day.isAhead) return { from: iso(from), to: iso(day.now + MINUTE - (day.start - from)) }
+  if (day.isFixed) return { from: iso(from), to: iso(day.now + MINUTE - (day.start - from)) }
   return { from: iso(from), to: `now-${(day.start - from) / 1000 - 60}s/1m` } // with the running minute
 }
 

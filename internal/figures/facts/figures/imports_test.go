@@ -70,7 +70,8 @@ func TestNowDoesNotTrailAnImport(t *testing.T) {
 	const hour, end = 3_600_000, 1000 * 3_600_000
 	imports := &table.Imports{ImportedToMs: end}
 	for watermark, want := range map[event.UnixMilli]event.UnixMilli{
-		0: end, end - 48*hour: end, end - hour/2: end, end + hour: end + hour,
+		0: end, end - 48*hour: end, end - hour/2: end,
+		end + hour: end, // a later import was undone
 	} {
 		if got := (query.Progress{Watermark: watermark, Imports: imports}).Now(); got != want {
 			t.Errorf("watermark %d: now is %d, want %d", watermark, got, want)
