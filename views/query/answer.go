@@ -66,7 +66,7 @@ type Point struct {
 	Start     time.Time          `json:"start"`
 	End       time.Time          `json:"end"`
 	Value     any                `json:"value" doc:"a string for sums and money, which can exceed 2^53, and otherwise a number; null if a ratio's denominator is zero"`
-	Estimate  bool               `json:"estimate,omitempty" doc:"value, quantiles and top are estimates, because the stored orders couldn't answer"`
+	Estimate  bool               `json:"estimate,omitempty" doc:"value, quantiles and top are estimates"`
 	Count     int64              `json:"count" doc:"events counted"`
 	Final     bool               `json:"final" doc:"the watermark is past the window's end and grace period, so the value shouldn't change"`
 	Revised   int64              `json:"revised,omitempty" doc:"events that arrived after the window was final, but are included in the other figures"`
@@ -116,15 +116,15 @@ type Meta struct {
 	LagRecords int64      `json:"lag_records" doc:"unread records that will affect this response: events, records derived from them, and table rows. Checked every 2 s"`
 	Partitions Partitions `json:"partitions"`
 	Missed     int64      `json:"missed_records,omitempty" doc:"records that were deleted by Kafka or skipped before weir read them, since the tables were created. Totals for those periods are too low; /v1/status lists the topics"`
-	Partial    bool       `json:"partial" doc:"some partitions aren't recovered yet, so their data is missing or dates from before the server restarted; or the table is being rebuilt or filled; or limited is set"`
-	Limited    bool       `json:"limited,omitempty" doc:"the answer is partial because the metric has reached its max_series, so waiting won't complete it"`
+	Partial    bool       `json:"partial" doc:"data is missing: still being recovered, rebuilt or loaded, or limited"`
+	Limited    bool       `json:"limited,omitempty" doc:"partial because of max_series, so waiting won't help"`
 	RebuiltAt  *time.Time `json:"rebuilt_at,omitempty" doc:"when the table was rebuilt; earlier data may be missing"`
 	Since      *time.Time `json:"counted_since,omitempty" doc:"when the metric or window started counting, if the range begins earlier; earlier values are missing or too low"`
 	Skipped    int        `json:"skipped_rows,omitempty" doc:"number of damaged rows omitted from this response; see the server log for their keys"`
-	Warning    string     `json:"warning,omitempty" doc:"why events are missing: weir is behind, has stopped processing, can't reach Kafka, or has reached a limit"`
+	Warning    string     `json:"warning,omitempty" doc:"why events are missing, such as a backlog or a limit"`
 	Loading    bool       `json:"loading,omitempty" doc:"its store is still being filled, so don't show its figures"`
 
-	AwaitingOrder int64 `json:"awaiting_order,omitempty" doc:"events without an order_id that aren't counted yet, because they wait for another event to link their payment or shipment to an order"`
+	AwaitingOrder int64 `json:"awaiting_order,omitempty" doc:"events that aren't counted until their order is known"`
 }
 
 // Partitions says how many of the table's partitions stand behind an answer.

@@ -15,7 +15,7 @@ func isRefund(o *table.Order, e *table.Entry) bool {
 	return event.Type(e.Type) == event.PaymentRefunded && !e.Undone && e.Currency == o.Currency
 }
 
-// book records what a refund takes off the sales, at its own time.
+// book records how much a refund reduces the sales. The reduction counts at the time of the refund, not of the order.
 func (g *ledger) book(e *table.Entry, s sales) {
 	if g.refunds == nil {
 		g.refunds = map[*table.Entry]sales{}

@@ -83,7 +83,7 @@ type ListedOrder struct {
 type orderListInput struct {
 	From   string   `query:"from" maxLength:"64" doc:"RFC 3339, a date, now-1h or wall-1h. It applies to the order's creation or, with metric, to the metric's events" example:"now-1h"`
 	To     string   `query:"to" maxLength:"64" doc:"same formats as from; exclusive"`
-	Zone   string   `query:"tz" maxLength:"64" doc:"IANA time zone for dates and now/1d in from and to; defaults to the shop's" example:"Europe/Madrid"`
+	Zone   string   `query:"tz" maxLength:"64" doc:"IANA zone; defaults to the shop's" example:"Europe/Madrid"`
 	State  []string `query:"state,explode" maxItems:"10" doc:"created, paid, unpaid, unshipped, dispatched, delivered, cancelled, refunded, disputed, deleted, or outstanding (not yet shipped, cancelled, refunded or disputed). A delivered order is still paid. Repeat it to require several"`
 	Where  []string `query:"where,explode" doc:"label:value filter, as in metric queries; any label or custom field works" example:"country:DE"`
 	Metric string   `query:"metric" maxLength:"128" doc:"lists the orders whose events this metric counted"`

@@ -58,7 +58,7 @@ type FactRow struct {
 	Start    *time.Time        `json:"start,omitempty" doc:"of the window"`
 	Labels   map[string]string `json:"labels" doc:"written as conditions take them, with (none) for unknown"`
 	Values   map[string]any    `json:"values" doc:"money is a string of minor units, a time is RFC 3339, a duration is seconds, and unknown is null"`
-	Estimate bool              `json:"estimate,omitempty" doc:"its quantiles are estimates, because the exact ones need too much memory"`
+	Estimate bool              `json:"estimate,omitempty" doc:"its quantiles are estimates, to save memory"`
 	Currency string            `json:"currency,omitempty" doc:"of the row's money"`
 	Exponent *int              `json:"exponent,omitempty" doc:"decimal places of the currency"`
 }

@@ -195,8 +195,8 @@ func (q *question) answer(ctx context.Context) (*query.Answer, error) {
 	return a, err
 }
 
-// insteadOf lets the facts answer what the stream has refused. If they refuse it too, a request that names no source
-// gets the reason that describes its metric.
+// insteadOf answers from the facts after the stream has rejected the query. If the facts reject it too and the request
+// has no source parameter, it returns the stream's error, because that one lists the metric's own labels and windows.
 func (q *question) insteadOf(ctx context.Context, refusal error) (*query.Answer, error) {
 	a, err := q.fromFacts(ctx)
 	if _, isRefused := query.IsParam(err); isRefused && q.Source == "" {
