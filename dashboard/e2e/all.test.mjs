@@ -42,6 +42,7 @@ import { smallShop } from './smallshop.mjs'
 import { storybook } from './storybook.mjs'
 import { sums } from './sums.mjs'
 import { today } from './today.mjs'
+import { undo } from './undo.mjs'
 import { work } from './work.mjs'
 
 let browser, shop
@@ -67,7 +68,8 @@ describe('the dashboard', { concurrency: true }, () => {
   // Each of the other tests starts its own weir.
   describe('on new shops', { concurrency: 1 }, () =>
     void inOrder(setup, connections, reports, sums, figures, home, smallShop, loading, storybook))
-  describe('on imported and replayed orders', { concurrency: 1 }, () => void inOrder(importing, risk, questions, learn))
+  describe('on imported and replayed orders', { concurrency: 1 }, () =>
+    void inOrder(importing, undo, risk, questions, learn))
   describe('on the demo and a long history', { concurrency: 1 }, () => void inOrder(demo, hour, history, moving))
   describe('as an engineer', { concurrency: 1 }, () =>
     void inOrder(pipelineFlow, pipelineEvents, pipelineLetters, pipelineMetrics, selfMonitoring))
