@@ -5,7 +5,7 @@ import { AsOf, Asked, Panel } from '../../parts.js'
 import { facts, figureOf } from '../../range.js'
 import { route, set } from '../../router.js'
 import { plural } from '../../say.js'
-import { shop } from '../../shop.js'
+import { ownTotals, shop } from '../../shop.js'
 import { AddToBoard } from '../../ui/metric/addtoboard.js'
 import { Change, Versus } from '../../ui/metric/change.js'
 import { type Get, onlyCurrency, useLoaded } from '../../ui/metric/load.js'
@@ -47,7 +47,8 @@ export function useTotals(scope: Scope, compared: Measure[], plain: string[]) {
       all.map((m, i) => [m.name, answers[i].figures[0]]),
     )
     const earlier = answers.find(a => a.earlier)?.earlier ?? null
-    return { figures, earlier, warnings: answers.flatMap(a => a.warnings) }
+    const unconverted = Object.fromEntries(all.map((m, i) => [m.name, ownTotals(answers[i].answer)]))
+    return { figures, unconverted, earlier, warnings: answers.flatMap(a => a.warnings) }
   }
   // A shop's first refund or parcel adds measures. The others stay on the page while those load.
   return useLoaded(scope.view, scope.catalogue, load, all.map(m => m.name).join())
@@ -87,6 +88,7 @@ export function Tile(props: { scope: Scope; of: Measure; totals: Totals; href: s
         )}
         {of.allTime && <span class="muted">orders of any date</span>}
       </div>
+      {data?.unconverted[of.name] && <div class="d sm warn">{data.unconverted[of.name]}</div>}
       <AddToBoard name={of.title} of={{ show: 'number', ...pinOf(view), range: of.allTime ? 'all' : undefined }} />
     </div>
   )

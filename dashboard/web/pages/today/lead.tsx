@@ -53,10 +53,10 @@ export const Lead = (props: Compared & { name: string; period: string; href: str
     <dd>
       <Value href={props.href} text={props.of.text} />
     </dd>
-    {ownTotals(props.of.answer) && <dd class="today-others">{ownTotals(props.of.answer)}</dd>}
     <dd class="today-change">
       <Change {...props} />
     </dd>
+    {ownTotals(props.of.answer) && <dd class="today-others">{ownTotals(props.of.answer)}</dd>}
   </div>
 )
 

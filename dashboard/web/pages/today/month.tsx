@@ -6,6 +6,7 @@ import * as f from '../../format.js'
 import { h } from '../../html.js'
 import { Asked, Panel } from '../../parts.js'
 import { hasRole } from '../../session.js'
+import { ownTotals } from '../../shop.js'
 import { ordersAt } from '../../store.js'
 import { SALES, shown, titleOf } from '../../ui/figures.js'
 import { GoalDialog, Progress, targetOf } from '../../ui/metric/goal.js'
@@ -54,6 +55,7 @@ export function Month({ day }: { day: Day }) {
     >
       <Asked of={sales.asked}>
         {hasGoal ? <Progress {...{ goal, view, catalogue }} /> : <p class="today-sum">{sales.text}</p>}
+        {ownTotals(sales.answer) && <p class="today-notes">{ownTotals(sales.answer)}</p>}
         <Ranked rows={rows.reverse().slice(0, hasGoal ? EARLIER - 1 : EARLIER)} />
       </Asked>
       {isOpen && <GoalDialog goal={goal} view={view} at={start} onSaved={goals.show} onClose={() => setOpen(false)} />}

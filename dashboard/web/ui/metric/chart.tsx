@@ -11,7 +11,7 @@ import { BandChart } from '../band.js'
 import { lazy } from '../lazy.js'
 import { route } from '../../router.js'
 import { hasRole } from '../../session.js'
-import { coverageNote } from '../../shop.js'
+import { ownTotals, shareNote } from '../../shop.js'
 import { Versus } from './change.js'
 import { chartPath, loadChart, useLoaded, watermarkOf } from './load.js'
 import type { Chart } from './load.js'
@@ -79,7 +79,7 @@ function Total({ view, chart, ordersOf }: TotalProps) {
     ? `Normal is ${format(row.normal.low)} to ${format(row.normal.high)}`
     : earlier && (earlier.rough ? 'Estimated for ' : '') + f.period(earlier.from, earlier.to)
   const isAsked = view.compare !== 'none' && route.value.params.has('compare')
-  const coverage = coverageNote(chart.answer, eventsWord(view.metric.name))
+  const coverage = shareNote(chart.answer, eventsWord(view.metric.name))
   return (
     <>
       <b>
@@ -89,6 +89,7 @@ function Total({ view, chart, ordersOf }: TotalProps) {
       </b>
       {view.metric.kind === 'quantiles' && <span>{QUANTILES[view.quantile as keyof typeof QUANTILES]}</span>}
       {coverage && <span class="pill warn">{coverage}</span>}
+      {ownTotals(chart.answer) && <span class="sm">{ownTotals(chart.answer)}</span>}
       <Versus view={view} row={row} when={when} href={earlier && !earlier.rough && ordersOf(earlier, view.where)} />
       {isAsked && row.base == null && <span class="muted sm">nothing to compare with</span>}
     </>
