@@ -228,8 +228,12 @@ func (c *connection) doubtSources(doubts []string) []string {
 	for _, s := range c.otherSums.Money {
 		sums = append(sums, event.FormatMoney(s.InFiles, s.Currency)+" "+s.Kind)
 	}
+	isCaptured := func(s imports.Sum) bool { return s.Kind == "captured" && s.InFiles != 0 }
+	if slices.ContainsFunc(c.tables.Preview.Money, isCaptured) && !slices.ContainsFunc(c.otherSums.Money, isCaptured) {
+		sums = append(sums, "but no Sales")
+	}
 	return slices.Insert(doubts, 0, "the figures come from the setting tables, which reads each file as a whole. The "+
-		"mapping under sources reads one record at a time, and would give "+strings.Join(sums, ", ")+" instead. "+
+		"mapping under sources reads one record at a time, and would instead give "+strings.Join(sums, ", ")+". "+
 		"Correct it before you use it for a topic")
 }
 

@@ -25,6 +25,8 @@ func (g *inference) money() {
 		if len(c.values) == 1 { // for events without lines
 			g.shape.Mapping.Defaults["currency"] = currency
 		}
+	} else if code := g.currencyOfNames(); code != "" {
+		currency, g.shape.Mapping.Defaults["currency"] = code, code
 	} else {
 		g.currency = cmp.Or(g.currency, "USD")
 		g.shape.Mapping.Defaults["currency"] = g.currency
@@ -57,6 +59,22 @@ func (g *inference) money() {
 	}
 	g.preferRefundedAmount()
 	g.completeCurrency()
+}
+
+// currencyOfNames returns the currency in the names of the amounts, as in total_eur. It returns "" unless all have
+// the same one.
+func (g *inference) currencyOfNames() (code string) {
+	for _, c := range g.members {
+		if !in(meaningOf(wordsOf(c.last)), "total price paid") {
+			continue
+		}
+		found := currenciesIn(c.last)
+		if len(found) != 1 || code != "" && found[0] != code {
+			return ""
+		}
+		code = found[0]
+	}
+	return code
 }
 
 // detectAmountFormat sets the unit and the decimal mark that a column's amounts need.

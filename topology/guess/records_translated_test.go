@@ -63,3 +63,16 @@ func TestTheLinesOfRecordsMayBeInAnotherLanguage(t *testing.T) {
 		t.Errorf("%v, %v", shape.Mapping.Fields, err)
 	}
 }
+
+func TestTheNamesOfAmountsMayHaveTheirCurrency(t *testing.T) {
+	for amounts, want := range map[string]string{
+		`"total_eur":5.50`: "EUR", `"items":[{"unit_price_eur":5.50}]`: "EUR",
+		`"total":5.50,"total_eur":6.10`: "GBP", `"total_chf":5.50,"total_eur":6.10`: "GBP",
+	} {
+		record := []byte(`{"order_id":1,"time":"2026-01-31T08:12:00Z",` + amounts + `}`)
+		shape, err := FromRecords([][]byte{record}, "orders", "GBP")
+		if got := shape.Mapping.Defaults["currency"]; err != nil || got != want {
+			t.Errorf("%s: got %s, %v; want %s", amounts, got, err, want)
+		}
+	}
+}

@@ -189,6 +189,7 @@ const maxDepth = 6
 // container reads an array of records, or an object that has such arrays or is keyed by ids.
 func (w *walker) container(path string, depth int) error {
 	isObject := w.take(1)[0] == '{'
+	hasWrappers := depth == 0 && !isObject && w.next() == '{' && w.isAtBareWrapper()
 	for {
 		r := Record{List: path}
 		c := w.next()
@@ -203,7 +204,7 @@ func (w *walker) container(path string, depth int) error {
 			}
 			r.Key, c = textOf(name), w.next()
 		}
-		isRecord := c == '{' && (!isObject || isKey(r.Key))
+		isRecord := c == '{' && !hasWrappers && (!isObject || isKey(r.Key))
 		var err error
 		switch r.Line = w.line; {
 		case !isRecord && (c == '{' || c == '[') && depth < maxDepth:
@@ -244,6 +245,21 @@ func (w *walker) isAtWrapper() bool {
 	for jsonscan.Space(w.data, n) == len(w.data) && len(w.data) < 2*maxRowBytes && w.more() {
 	}
 	return holdsRecords(w.data[:n], jsonscan.Space(w.data, n) == len(w.data))
+}
+
+// isAtBareWrapper reports whether the next object has nothing but lists of objects, as in [{"orders": […]}].
+func (w *walker) isAtBareWrapper() (hasList bool) {
+	n, err := w.peek()
+	if err != nil {
+		return false
+	}
+	for _, value := range members(w.data[:n]) {
+		if !isListOfObjects(value) {
+			return false
+		}
+		hasList = true
+	}
+	return hasList
 }
 
 // startsWithID reports whether an object has an id among the members that are complete.

@@ -57,12 +57,13 @@ func TestOrdersInJSON(t *testing.T) {
 		`{"id":"b","type":"order.created","order_id":"A-1","time":"2024-03-11T10:00:00Z","total":31.5,"currency":"EUR"}`
 	padding := `"note":"` + strings.Repeat("x", 600<<10) + `",`
 	for name, c := range map[string]struct{ text, want string }{
-		"one on each line": {firstOrder + "\n" + secondOrder + "\n", two},
-		"an array":         {bothOrders, two},
-		"a wrapper":        {`{"count":2,"data":{"orders":` + bothOrders + `},"next":null}`, two},
-		"pages":            {`{"page":1,"data":[` + firstOrder + "]}\n" + `{"page":2,"data":[` + secondOrder + "]}", two},
-		"beside others":    {`{"users":[{"id":1,"name":"Kim"}],"orders":` + bothOrders + "}", two},
-		"each wrapped":     {`{"order":` + firstOrder + "}\n" + `{"order":` + secondOrder + "}", two},
+		"one on each line":  {firstOrder + "\n" + secondOrder + "\n", two},
+		"an array":          {bothOrders, two},
+		"a wrapper":         {`{"count":2,"data":{"orders":` + bothOrders + `},"next":null}`, two},
+		"pages":             {`{"page":1,"data":[` + firstOrder + "]}\n" + `{"page":2,"data":[` + secondOrder + "]}", two},
+		"wrapped in a list": {`[{"pedidos":[` + firstOrder + "," + secondOrder + "]}]", two},
+		"beside others":     {`{"users":[{"id":1,"name":"Kim"}],"orders":` + bothOrders + "}", two},
+		"each wrapped":      {`{"order":` + firstOrder + "}\n" + `{"order":` + secondOrder + "}", two},
 		"larger than a record": {
 			`{"items":` + strings.ReplaceAll(bothOrders, `"total"`, padding+`"total"`) + "}", two},
 		"keyed by id": {`{"-Na":{"date":"2024-03-11","total":10.5,"currency":"EUR"},

@@ -20,7 +20,7 @@ type amounts struct {
 	uncertain  bool   // the format doesn't reveal the unit, so amounts are read as major units for now
 	unit       string // inMajor, inMinor, or "" if unknown
 	why        string // the evidence for the unit, as shown to the user
-	guess      string // the unit that package guess guessed
+	guess      string // the unit that the proposed mapping has
 	first      money
 	orders     map[string]money     // the first amount of each order
 	byCurrency map[string][]float64 // all amounts, by currency
