@@ -87,7 +87,7 @@ func (s *Routes) routes(r route.Router) {
 type metricInput struct {
 	Name      string   `path:"name" maxLength:"128" pattern:"^[a-z][a-z0-9_]*$" doc:"metric name" example:"revenue"`
 	Window    string   `query:"window" maxLength:"32" doc:"a stored window such as 1m, 1h or 1d. Use 'all' to get one point for the whole range. The calendar windows 15m, hour, day, week (from Monday), month, quarter and year use the 'tz' parameter. Defaults to the finest stored window" example:"1m"`
-	Zone      string   `query:"tz" maxLength:"64" doc:"IANA zone; defaults to the shop's" example:"Europe/Madrid"`
+	Zone      string   `query:"tz" maxLength:"64" doc:"IANA time zone for dates, for now/1d, and for the start of day, week, month, quarter, year and 1d windows; defaults to the shop's" example:"Europe/Madrid"`
 	From      string   `query:"from" doc:"RFC 3339, a date, now-1h (now is the metric's watermark, so ranges follow the data) or wall-1h (the server's clock); now-6d/1d rounds down to a whole day in tz" example:"now-1h"`
 	To        string   `query:"to" doc:"same formats as from; by default the range has no end"`
 	By        []string `query:"by,explode" doc:"comma-separated labels to group by" example:"region"`
@@ -95,7 +95,7 @@ type metricInput struct {
 	Quantiles string   `query:"quantiles" doc:"for quantiles metrics: comma-separated numbers from 0 to 1" example:"0.5,0.95"`
 	Top       string   `query:"top" doc:"for top metrics: the number of entries, 1 to 100. For other metrics: how many of the largest series to return; the rest are merged into (other)"`
 	Compare   string   `query:"compare" doc:"adds an earlier period's points: previous, week, year, or its first date"`
-	Source    string   `query:"source" enum:"auto,facts,stream" doc:"defaults to auto, which takes the exact one"`
+	Source    string   `query:"source" enum:"auto,facts,stream" doc:"facts answers from the stored orders: any figure and field in GET /v1/facts, any window, and top up to 1000. auto, the default, uses the stream if that is exact, and otherwise the facts"`
 	Convert   bool     `query:"convert" doc:"adds up money of all currencies in the base currency, at each day's rate. Money without a rate is left out, and 'converted' says how much. Has no effect on other metrics"`
 	Normal    bool     `query:"normal" doc:"adds its normal range to each point, and adds the windows and series without events, including those after the watermark. Has no effect until there are 14 days of history"`
 	route.Formats
