@@ -25,6 +25,7 @@ var foreignOwners = map[string]string{
 	"time":             ofPeople + " card product " + ofOthers,
 	"id":               ofPeople + " product " + ofCards + " " + ofOthers,
 	"order_id":         ofPeople + " " + ofCards + " " + ofOthers,
+	"email":            ofOthers,
 	"customer_id":      ofOthers,
 	"channel":          "payment meta metadata header headers " + ofCards + " " + ofPeople,
 	"country":          ofCards + " " + ofOthers,

@@ -129,12 +129,8 @@ func (g *inference) others() {
 			continue
 		}
 		c, sure := g.find(field, "")
-		// in a payment record, a plain id is the payment id
 		if field == "payment_id" && c == nil && g.stream == "payment" {
-			c, sure = g.find("id", "")
-			if subject := g.entityID(); c != nil && c.role == roleID && subject != g.chosen["order_id"] {
-				c = subject
-			}
+			c, sure = g.ownPaymentID()
 		}
 		if id, _ := g.find("id", ""); id != nil && field == "customer_id" && g.stream == "account" &&
 			(g.chosen["type"] == nil || g.isChange()) { // in a customer table, a plain id is the customer id
@@ -144,10 +140,27 @@ func (g *inference) others() {
 			g.take(field, c, sure)
 		}
 	}
+	if c, sure := g.bestBy((*member).emailScore, "email", ""); c != nil && g.fields["email_hash"] {
+		g.take("email", c, sure)
+	}
 	for _, a := range event.Attributes() {
 		hasName := func(c *member) bool { return c.list == "" && slices.Contains(c.names, spelling.Fold(a.Name)) }
 		if i := slices.IndexFunc(g.members, hasName); i >= 0 {
 			g.take(a.Name, g.members[i], 1)
 		}
 	}
+}
+
+// ownPaymentID returns the plain id of a payment's record, or nil. The id of a message is marked as a guess, because
+// a capture and its refund have different ones.
+func (g *inference) ownPaymentID() (*member, float64) {
+	c, sure := g.find("id", "")
+	switch subject := g.entityID(); {
+	case c == nil:
+	case c.role == roleID && subject != g.chosen["order_id"]:
+		return subject, sure
+	case c.role == "" && split(c.last).Has("event message msg"):
+		return c, byHint
+	}
+	return c, sure
 }

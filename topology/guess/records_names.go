@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"weir/topology/spelling"
 	"weir/topology/vocabulary"
 )
 
@@ -74,4 +75,14 @@ func (c *member) foreignParents(i int) (n int) {
 		}
 	}
 	return n
+}
+
+// emailScore is nameScore for the customer's email address. Tables have those names too, but no object around them.
+func (c *member) emailScore(field string) float64 {
+	name := spelling.Fold(c.last)
+	isNamed := name == "mail" || vocabulary.ScoreInTable(name, field) > 0
+	isCustomers := c.foreignParents(len(c.names)-1) == 0 ||
+		split(c.steps[len(c.steps)-2]).Has(ofPeople+" billing")
+	isOther := func(value string) bool { return !strings.Contains(value, "@") }
+	return when(isNamed && isCustomers && !slices.ContainsFunc(c.sortedValues(), isOther), clearName)
 }

@@ -313,6 +313,7 @@ func (r *rowMapper) eventOf(t event.Type, time string) event.Mapping {
 	event.FieldsOf(t).Each(func(name string) {
 		allowed[name] = t != event.OrderCancelled || name == "order_id" || name == "cancel_reason"
 	})
+	allowed["email"] = allowed["email_hash"]
 	hasLines := t == event.OrderCreated || t == event.OrderUpdated
 	for name, source := range r.fields {
 		if allowed[name] && name != "time" || strings.HasPrefix(name, "items") && hasLines {

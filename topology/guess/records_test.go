@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -308,5 +309,29 @@ func TestEachRecordOfALongListOfOrdersPlacesOne(t *testing.T) {
 	shape, err := FromRecords(samples, "orders", "EUR")
 	if events := shape.Mapping.Events; err != nil || len(events) == 0 || events[0].Constants["type"] != "order.created" {
 		t.Errorf("%+v, %v", shape.Mapping, err)
+	}
+}
+
+func TestAMessagesIDIsOnlyAGuessForThePayments(t *testing.T) {
+	for more, want := range map[string]string{"": "msgId", `,"pspRef":"ch_1"`: "pspRef"} {
+		record := `{"msgId":"m1","kind":"PaymentCaptured","orderNo":"1","time":1769850902,"amount":3.50` + more + `}`
+		shape, err := FromRecords([][]byte{[]byte(record)}, "payments", "EUR")
+		i := slices.IndexFunc(shape.Matches, func(m Match) bool { return m.Field == "payment_id" })
+		if err != nil || i < 0 || shape.Matches[i].Source != want || (shape.Matches[i].Sure > byHint) != (more != "") {
+			t.Errorf("%s: got %v, %v; want %q", record, shape.Matches, err, want)
+		}
+	}
+}
+
+func TestOnlyTheCustomersEmailIsMapped(t *testing.T) {
+	for members, want := range map[string]string{
+		`"email":"a@example.com"`: "email", `"buyer":{"mail":"a@example.com"}`: "buyer.mail",
+		`"seller":{"email":"a@example.com"}`: "", `"recipient":{"email":"a@example.com"}`: "", `"mail":"express"`: "",
+	} {
+		record := `{"order_id":"1","time":1769850902,"total":3.50,` + members + `}`
+		shape, err := FromRecords([][]byte{[]byte(record)}, "orders", "EUR")
+		if got := shape.Mapping.Fields["email"]; err != nil || got != want {
+			t.Errorf("%s: got %q, %v; want %q", members, got, err, want)
+		}
 	}
 }
