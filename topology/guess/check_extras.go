@@ -224,7 +224,8 @@ func (t *table) extraOption(field string, set []*column) Option {
 	}
 	source := ""
 	if field == main {
-		if source = t.m.Columns[main]; t.fields[main] != nil {
+		source = t.m.Columns[main]
+		if t.fields[main] != nil {
 			source = "{" + source + "}"
 		}
 	}

@@ -32,7 +32,8 @@ func payerField(name string, mostly func(test func(value string) bool) bool, row
 	case "":
 		field, fits = "card.fingerprint", are(maskedCard)
 	case "number":
-		if field, fits = "card.fingerprint", are(cardNumber); !fits && !mostly(isDigits) {
+		field, fits = "card.fingerprint", are(cardNumber)
+		if !fits && !mostly(isDigits) {
 			field, fits = "card.last4", are(lastDigits)
 		}
 	case "card.fingerprint":

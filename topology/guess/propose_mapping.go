@@ -261,7 +261,8 @@ func (t *table) mapLineID(m *join.Mapping) {
 	}
 	if t.kind == join.Orders && len(t.longOrders)*4 < len(t.sample) && share(t.longOrders, areCopies) == 1 {
 		t.assume("a row that repeats another in every column counts once")
-		if t.longOrders = nil; t.hasLines() || t.fields["items.category"] != nil || len(t.money.prices) > 0 {
+		t.longOrders = nil
+		if t.hasLines() || t.fields["items.category"] != nil || len(t.money.prices) > 0 {
 			m.Columns["items.id"] = id.name
 		}
 	}

@@ -26,7 +26,7 @@ var valueFields = append(strings.Fields(`shipping tax discount items.shipping it
 // partMeanings has the meaning of the columns for each of join.PartNames.
 var partMeanings = [...]string{"tax", "shipping", "tip", "discount"}
 
-// orderKey is a way to tell which rows are one order. Without columns, each row is one.
+// orderKey says which rows are one order. Without columns, each row is one.
 type orderKey struct {
 	source  string
 	columns []*column
@@ -206,7 +206,8 @@ func (t *table) terms() (bases []term, addends []addend) {
 		}
 	}
 	for _, c := range columns[:min(len(columns), maxBases)] {
-		if bases = append(bases, term{column: c}); c.meaning == "" || c.words.Has("fee fees charge") {
+		bases = append(bases, term{column: c})
+		if c.meaning == "" || c.words.Has("fee fees charge") {
 			addends = append(addends, addend{c, 1}, addend{c, -1})
 		}
 		for _, q := range quantities[:min(len(quantities), maxQuantities)] {

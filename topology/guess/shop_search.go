@@ -139,7 +139,8 @@ func (s *search) addUp(ctx context.Context) error {
 				continue
 			}
 			for _, c := range used {
-				if numbers[c.at] = s.parseNumber(r.Cells[c.index], s.mark); math.IsNaN(numbers[c.at]) {
+				numbers[c.at] = s.parseNumber(r.Cells[c.index], s.mark)
+				if math.IsNaN(numbers[c.at]) {
 					numbers[c.at] = 0
 				}
 			}

@@ -116,7 +116,8 @@ func (c *column) add(cell string) {
 	}
 	c.filled++
 	c.addHash(hashOf(cell))
-	if cell = cutOff(cell); c.first == "" {
+	cell = cutOff(cell)
+	if c.first == "" {
 		c.first = strings.Clone(cell)
 	}
 	if sheet.IsRoundedID(cell) {

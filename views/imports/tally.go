@@ -270,7 +270,8 @@ func (u *Understanding) doubtQuestions() []Question {
 				continue
 			}
 			key := cmp.Or(r.Fix, r.Text)
-			if rows[key] = min(t.Read, rows[key]+r.Rows); !guess.AreMany(int(rows[key]), int(t.Read)) {
+			rows[key] = min(t.Read, rows[key]+r.Rows)
+			if !guess.AreMany(int(rows[key]), int(t.Read)) {
 				continue
 			}
 			q := Question{Flag: accept.Flag, Choices: []string{acceptDoubts}, Text: r.Fix}

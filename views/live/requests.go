@@ -25,7 +25,8 @@ func (c *conn) handle(f *clientFrame) bool {
 	case "unsub", "pause", "resume":
 		switch s := c.subscription(f.ID); {
 		case s == nil:
-			c.problem(f.ID, &Problem{Title: "No such subscription", Status: 404, Detail: fmt.Sprintf("there is no subscription with id %q on this connection", f.ID), Param: "id"})
+			c.problem(f.ID, &Problem{Title: "No such subscription", Status: 404,
+				Detail: fmt.Sprintf("there is no subscription with id %q on this connection", f.ID), Param: "id"})
 		case f.Type == "unsub":
 			c.release(s)
 			s.cohort.leave(s)
@@ -70,11 +71,12 @@ func (c *conn) takeShare() bool {
 func (c *conn) welcome() {
 	c.greeted = true
 	l := c.hub.limits
-	c.send(welcomeFrame{Type: "welcome", Session: c.session, ServerTime: time.Now().UTC(), Build: c.hub.build, Limits: welcomeLimits{
-		FrameBytes: l.FrameBytes, Subscriptions: l.Subscriptions, FramesPerSecond: l.FramesPerSecond,
-		IntervalMinMS: l.IntervalMin.Milliseconds(), IntervalDefaultMS: l.IntervalDefault.Milliseconds(),
-		IntervalMaxMS: l.IntervalMax.Milliseconds(), SnapshotPage: l.SnapshotPage,
-	}})
+	c.send(welcomeFrame{Type: "welcome", Session: c.session, ServerTime: time.Now().UTC(), Build: c.hub.build,
+		Limits: welcomeLimits{
+			FrameBytes: l.FrameBytes, Subscriptions: l.Subscriptions, FramesPerSecond: l.FramesPerSecond,
+			IntervalMinMS: l.IntervalMin.Milliseconds(), IntervalDefaultMS: l.IntervalDefault.Milliseconds(),
+			IntervalMaxMS: l.IntervalMax.Milliseconds(), SnapshotPage: l.SnapshotPage,
+		}})
 }
 
 // move replaces a subscription to the streaming metrics with one to the route. The client gets a gap, and then the
@@ -100,7 +102,7 @@ func (c *conn) subscribeStream(f *clientFrame) {
 	c.subscribe(f)
 }
 
-// subscribe makes a subscription or tells why not. The caller holds c.changing.
+// subscribe makes a subscription, or sends the client the reason for refusing it. The caller holds c.changing.
 func (c *conn) subscribe(f *clientFrame) {
 	try := func() (hadMasks bool, err error) {
 		hadMasks, err = c.trySubscribe(f, false)
