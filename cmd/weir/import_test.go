@@ -11,6 +11,9 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"weir/internal/dev/testkit/tier"
 	"weir/topology/access"
@@ -64,6 +67,33 @@ func TestImportProvesItselfWithSignIn(t *testing.T) {
 	if got.code != 1 || r.Known != 3 || r.RefusedRows() != 1 || len(r.Differences) != 1 ||
 		r.Differences[0].Examples[0] != "A-3: 7.25 EUR in the files, 9.00 EUR in weir" || r.Money[0].Counted != 4550 {
 		t.Errorf("got exit code %d and %+v", got.code, r)
+	}
+}
+
+func TestNowStaysWithLiveOrdersAfterAFirstImport(t *testing.T) {
+	t.Parallel()
+	up := startUp(t, `sources:
+  - topic: orders
+    mapping:
+      constants: {type: order.created, currency: EUR}
+      fields: {id: Name, order_id: Name, time: At, total: Total}
+  - topic: history
+`, "--partitions", "1")
+	defer up.stop()
+	order := fmt.Appendf(nil, `{"Name":"L-1","At":%d,"Total":"9"}`, time.Now().UnixMilli())
+	err := dial(t, up.kafka).ProduceSync(t.Context(), &kgo.Record{Topic: "orders", Value: order}).FirstErr()
+	if err != nil {
+		t.Fatal(err)
+	}
+	up.awaitAnswer("", "/v1/orders/L-1", "order.created")
+
+	file := writeFile(t, "sales.csv", lineExport)
+	wantOutput(t, weir(t, invocation{args: []string{"import", "--server", up.api, "--currency", "EUR", file}}), 0,
+		"orders 3 3")
+
+	got := up.request("", http.MethodGet, "/v1/metrics/gmv?window=all&from=now-1h", "").body
+	if !strings.Contains(got, `"value":"900"`) {
+		t.Errorf("want only the live order's 9.00 EUR, got %s", got)
 	}
 }
 

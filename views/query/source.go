@@ -47,6 +47,7 @@ func Skip(src Metrics, key string, cause error) {
 // Progress is how far a table has come.
 type Progress struct {
 	Watermark  event.UnixMilli // the least of the partitions'; 0 while unknown
+	Newest     event.UnixMilli // the latest event time that any source has reached; 0 while unknown
 	AsOf       time.Time       // when the newest record that is in the table was written; zero while unknown
 	CaughtUpAt time.Time       // everything sent until then is in the table, as was seen; zero while unknown
 	LagRecords int64           // records of the table's topic that are not read yet
@@ -109,8 +110,12 @@ func (p Progress) Delay(now time.Time) string {
 // in a shop that has only imported files. Its first import has no watermark until its partitions count as idle, and
 // then the watermark rests on the last order, which a range up to it would lack. So such a shop is at the end of its
 // imports, which is rounded up to the hour, but never ahead of the clock. An undo moves that end back, although the
-// watermark stays.
+// watermark stays. A shop whose history holds the watermark back is at its newest event.
 func (p Progress) Now() event.UnixMilli {
+	if p.isHeldByHistory() {
+		return p.Newest
+	}
+
 	end := event.UnixMilli(p.Imports.GetImportedToMs())
 	if p.Imports.GetLiveMs() == 0 && end != 0 && end < p.Watermark {
 		return end
@@ -122,6 +127,12 @@ func (p Progress) Now() event.UnixMilli {
 		return max(p.Watermark, end)
 	}
 	return p.Watermark
+}
+
+// isHeldByHistory reports whether the watermark is still in the time before the live feed began, and well behind the
+// newest event. It stays there until the sources that have only imported events count as idle.
+func (p Progress) isHeldByHistory() bool {
+	return p.Watermark != 0 && int64(p.Watermark) < p.Imports.GetLiveMs() && p.Watermark.Add(time.Minute) < p.Newest
 }
 
 // TrailsImport reports whether event time has yet to reach the end of the imports, which is rounded up to the hour.

@@ -53,7 +53,7 @@ func ImportEnd(p query.Progress) int64 {
 // of its imports, wherever the watermark is.
 func Newest(p query.Progress, now time.Time) int64 {
 	imported := min(p.Imports.GetImportedToMs(), now.UnixMilli())
-	return cmp.Or(ImportEnd(p), max(int64(p.Watermark), imported), now.UnixMilli())
+	return cmp.Or(ImportEnd(p), max(int64(p.Now()), imported), now.UnixMilli())
 }
 
 // EndsEarly returns a warning if the imported orders end well before the part of a period that is compared. Late
