@@ -97,7 +97,8 @@ func (f *fact) appendJSON(dst []byte, number string, options *Options) []byte {
 		w.text("amount", formatMinor(f.amount, f.currency))
 	}
 	values := slices.DeleteFunc(append(make([]value, 0, 32), f.from.values...), func(v value) bool {
-		return !f.takes(v.field) || options.Store != "" && (v.field == "store" || v.field == "number" && hasNumber)
+		return !f.takes(v.field) || known.ID != "" && f.from.isProvidersLabel(v) ||
+			options.Store != "" && (v.field == "store" || v.field == "number" && hasNumber)
 	})
 	values = append(values, f.breakdown...)
 	slices.SortFunc(values, func(a, b value) int { return strings.Compare(a.field, b.field) })

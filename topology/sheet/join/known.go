@@ -18,6 +18,21 @@ type Known struct {
 	ExportedAt event.UnixMilli
 }
 
+// isProvidersLabel reports whether a payment's value describes its provider's export rather than the sale, so that the
+// shop's order must not get it. Unlike a provider, a marketplace is where the sale was made.
+func (r *row) isProvidersLabel(v value) bool {
+	if r.in.kind != Payments || r.text("terms.origin") == "marketplace" {
+		return false
+	}
+	switch v.field {
+	case "channel":
+		return slices.Contains(r.in.constants, v)
+	case "terms.origin":
+		return v.text == "checkout" // what an export assumes if nothing shows another origin
+	}
+	return v.field == "customer_id"
+}
+
 // PaymentKey returns an element of Order.Keys for the id of a payment or a capture.
 func PaymentKey(id string) uint64 { return xxhash.Sum64String("payment:" + id) }
 
