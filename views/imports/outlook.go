@@ -12,7 +12,6 @@ import (
 	"weir/topology/event"
 	"weir/topology/sheet/join"
 	"weir/topology/spelling"
-	"weir/views/query"
 )
 
 // Outlook says what an import would change in the weir that receives it.
@@ -68,11 +67,7 @@ func (u *Understanding) look(ctx context.Context, to target, past *past) (*plan,
 		return nil, err
 	}
 	p.record.Replaced = max(p.record.Replaced, p.outlook.Replaced)
-	others, err := l.otherOrders(ctx, to)
-	if err != nil {
-		return nil, err
-	}
-	p.outlook.Limits = l.limits(past, others)
+	p.outlook.Limits = l.limits(past)
 	p.record.Limits = p.outlook.Limits
 	return p, nil
 }
@@ -359,30 +354,8 @@ func (l *lookout) checkOverlaps() {
 	}
 }
 
-// otherOrders returns about how many orders weir has on the import's days, apart from those of the same files.
-func (l *lookout) otherOrders(ctx context.Context, to Destination) (n int64, _ error) {
-	if f := l.plan.forecast; f != nil && f.before != nil { // it has the shop's days
-		return f.before.total().Orders - l.plan.ownOrders, nil
-	}
-	answer, err := to.Metric(ctx, "orders", l.Preview.overDays())
-	if _, is := query.IsParam(err); is { // the metric lacks these days
-		return 0, nil
-	}
-	if err != nil {
-		return 0, fmt.Errorf("reading the metric orders: %w", err)
-	}
-	if answer != nil {
-		for _, s := range answer.Series {
-			for _, p := range s.Points {
-				n += p.Count
-			}
-		}
-	}
-	return n - l.plan.ownOrders, nil
-}
-
 // limits says what an undo couldn't take back exactly.
-func (l *lookout) limits(past *past, otherOrders int64) []string {
+func (l *lookout) limits(past *past) []string {
 	if past.register == nil {
 		return []string{"the import can't be undone: " + cmp.Or(past.unlisted, ErrNoRegister).Error()}
 	}
@@ -394,10 +367,6 @@ func (l *lookout) limits(past *past, otherOrders int64) []string {
 	}
 	if l.events != nil && l.events.withoutOrder > 0 {
 		all = append(all, "an undo won't take back "+spelling.Count(l.events.withoutOrder, "event")+" of accounts or stock")
-	}
-	if otherOrders > 0 {
-		all = append(all, "weir has other orders on these days, so an undo won't correct their distinct counts, such as "+
-			"customers")
 	}
 	if n := l.count(UndoableNone); n > 0 {
 		all = append(all, "an undo won't change "+spelling.Count(n, "order")+" with too many events")

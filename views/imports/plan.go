@@ -71,7 +71,6 @@ type plan struct {
 	overlaps    []overlap // imports that stay, because they have other files too
 	isRetimed   bool      // an earlier import has payments of the files at other times
 	movesOrders bool      // it changes the times of orders that weir has
-	ownOrders   int64     // of the earlier imports that are resumed or go
 
 	deletions []deletion // are sent before the files' events
 	question  *Question  // nil unless it is open how the files relate to weir's orders
@@ -117,14 +116,12 @@ func newPlan(u *Understanding, past *past) *plan {
 		isSame := isCovered && o.hasAll && !o.isReadOtherwise && hasSameSums(&earlier, &p.record)
 		switch {
 		case earlier.State == StateUndoing:
-			if p.undoing = append(p.undoing, earlier); isShared {
-				p.ownOrders += earlier.Orders
-			}
+			p.undoing = append(p.undoing, earlier)
 		case !earlier.stands() || !isShared:
 		case isSame:
 			if p.record.ID == "" {
 				p.record.ID, p.record.Replaced, resumed = earlier.ID, earlier.Replaced, earlier.Guesses
-				if p.ownOrders += earlier.Orders; !u.answers.areGiven() { // nothing new is known about it
+				if !u.answers.areGiven() { // nothing new is known about it
 					p.record.Check = earlier.Check
 				}
 			}
@@ -132,7 +129,7 @@ func newPlan(u *Understanding, past *past) *plan {
 		case !isCovered:
 			p.overlaps = append(p.overlaps, o)
 		case o.hasAll || o.isReadOtherwise || !hasAll(earlier.Files, u.files, func(f FileInfo) string { return f.Header }):
-			p.replaced, p.ownOrders = append(p.replaced, earlier.ID), p.ownOrders+earlier.Orders
+			p.replaced = append(p.replaced, earlier.ID)
 		}
 	}
 	if p.record.ID == "" {
