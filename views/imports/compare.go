@@ -41,6 +41,8 @@ type census struct {
 	placed  int64  // how many of the files' orders are placed
 	waiting int64  // orders with payments that the metrics don't have yet
 	rows    figures
+	days    period
+	onDays  figures // the money of the rows, without their captures and refunds of other days
 	metrics figures
 	lacking []string   // metrics that aren't defined
 	last    join.Order // the last one added
@@ -56,6 +58,7 @@ func (im *importing) count(ctx context.Context, see func(i int, want *join.Order
 		return nil, err
 	}
 	c := &census{status: status, refused: map[string]string{}}
+	c.days.From, c.days.To = im.report.days()
 	err = im.eachBatch(ctx, func(batch []join.Order) error {
 		stored, err := totalsByID(ctx, im.to, batch, func(o *join.Order) string { return o.ID })
 		for i := range batch {
@@ -120,6 +123,7 @@ func (c *census) add(want *join.Order, stored []Totals) {
 	c.placed += min(got.Orders, 1)
 	c.rows.orders += got.Orders
 	c.rows.add(want.Currency, got.amounts())
+	c.onDays.add(want.Currency, got.within(c.days))
 	if got.Waiting {
 		c.waiting++
 	}
@@ -303,8 +307,8 @@ func (r *Report) compareSums() {
 }
 
 // compareMetrics checks that the dashboard has what the rows have. Over the import's days, each metric must hold at
-// least as much as the rows, and must have grown as much as they did. With mayGrow, it may have grown more: another
-// import ran too, or this one moved known orders here from other days.
+// least as much as the rows have on those days, and must have grown as much as they did. With mayGrow, it may have
+// grown more: another import ran too, or this one moved known orders here from other days.
 func (r *Report) compareMetrics(before, after *census, mayGrow bool) {
 	from, to := r.days()
 	mayGrow = mayGrow || after.status.Time.Before(to.Add(day)) // new events may add to the last days
@@ -340,7 +344,7 @@ func (r *Report) compareMetrics(before, after *census, mayGrow bool) {
 	for _, c := range slices.Sorted(maps.Keys(after.rows.money)) {
 		for kind, name := range moneyMetrics {
 			if kind == 0 || before.waiting+after.waiting == 0 {
-				check(name, before.rows.money[c][kind], after.rows.money[c][kind], before.metrics.money[c][kind],
+				check(name, before.onDays.money[c][kind], after.onDays.money[c][kind], before.metrics.money[c][kind],
 					after.metrics.money[c][kind], func(minor int64) string { return event.FormatMoney(minor, c) })
 			}
 		}

@@ -95,9 +95,29 @@ type Totals struct {
 	Refunded int64  `json:"refunded,string"`
 	Waiting  bool   `json:"waiting,omitempty" doc:"a payment is waiting for its order, so metrics don't have it yet"`
 	Imported bool   `json:"imported,omitempty" doc:"some of the captures or refunds are from an import"`
+
+	Payments []DatedMoney `json:"payments,omitempty" doc:"the captures and refunds that add up to those sums"`
+}
+
+// DatedMoney is a capture or a refund, in minor units.
+type DatedMoney struct {
+	At       time.Time `json:"at"`
+	Captured int64     `json:"captured,string,omitempty"`
+	Refunded int64     `json:"refunded,string,omitempty"`
 }
 
 func (t *Totals) amounts() amounts { return amounts{t.Ordered, t.Captured, t.Refunded} }
+
+// within returns the amounts without the captures and refunds of other days.
+func (t *Totals) within(days period) amounts {
+	rest := *t
+	for _, m := range t.Payments {
+		if m.At.Before(days.From) || !m.At.Before(days.To) {
+			rest.Captured, rest.Refunded = rest.Captured-m.Captured, rest.Refunded-m.Refunded
+		}
+	}
+	return rest.amounts()
+}
 
 // TotalsOf adds up a stored row by currency, including the earlier orders that had its id.
 func TotalsOf(id string, row *table.Order) (all []Totals) {
@@ -121,11 +141,13 @@ func TotalsOf(id string, row *table.Order) (all []Totals) {
 			}
 			t := in(e.Currency)
 			t.Waiting, t.Imported = t.Waiting || !e.Counted, t.Imported || e.Imported
+			m := DatedMoney{At: time.UnixMilli(e.AtMs).UTC()}
 			if of == event.PaymentCaptured {
-				t.Captured += e.AmountMinor
+				m.Captured = e.AmountMinor
 			} else {
-				t.Refunded += e.AmountMinor
+				m.Refunded = e.AmountMinor
 			}
+			t.Captured, t.Refunded, t.Payments = t.Captured+m.Captured, t.Refunded+m.Refunded, append(t.Payments, m)
 		}
 	}
 	if len(all) == 0 {

@@ -169,6 +169,38 @@ func TestExportsAreMatchedWithLiveOrders(t *testing.T) {
 	w.wantFigures(t, oneMug)
 }
 
+func TestALiveRefundAfterTheDaysOfAttachedPaymentsIsNoDifference(t *testing.T) {
+	w := newCurrentWeir()
+	w.receive(t, liveMug...)
+	w.receive(t, liveEvent("transaction:2", "payment.refunded", "03-15T00:00:00", `"amount":"3.00"`))
+	w.loadExactly(t, sameSales, stripeMug)
+	w.wantMoney(t, 100_00, 3_00)
+}
+
+func TestAttachedPaymentsDoNotLabelTheShopsOrder(t *testing.T) {
+	withCustomer := strings.NewReplacer("Status\n", "Status,Customer ID\n", "Paid\n", "Paid,cus_1\n").Replace(stripeMug)
+	for name, payments := range map[string]string{"Stripe": withCustomer, "PayPal": payPalMug, "Adyen": adyenMug} {
+		for _, isLive := range []bool{true, false} {
+			w := newCurrentWeir()
+			if isLive {
+				w.receive(t, liveMug...)
+			} else {
+				w.loadExactly(t, Answers{}, shopifyMug)
+			}
+			labels := func() [3]string {
+				o := w.rows["5000000001002"]
+				return [3]string{o.Channel, o.CustomerId, o.Terms.GetOrigin()}
+			}
+
+			want := labels()
+			w.loadExactly(t, sameSales, payments)
+			if got := labels(); got != want {
+				t.Errorf("%s, live is %t: the order has %q, want %q", name, isLive, got, want)
+			}
+		}
+	}
+}
+
 func TestAPaymentWithAnotherIDInEachFileCountsOnce(t *testing.T) {
 	w := newCurrentWeir()
 	w.mustLoad(t, Answers{}, "orders.csv", "order_id,created_at,total,currency\n7,2024-03-14 10:00:07,100.00,EUR\n",

@@ -76,7 +76,10 @@ func (w *steppedWeir) Totals(_ context.Context, ids []string) (all []Totals, _ e
 	return all, nil
 }
 
-func (w *steppedWeir) Metric(_ context.Context, name string, _ url.Values) (*query.Answer, error) {
+func (w *steppedWeir) Metric(_ context.Context, name string, params url.Values) (*query.Answer, error) {
+	from, _ := time.Parse(time.DateOnly, params.Get("from"))
+	to, _ := time.Parse(time.DateOnly, params.Get("to"))
+	metrics := map[event.Type]string{event.PaymentCaptured: "revenue", event.PaymentRefunded: "refunds"}
 	answer := &query.Answer{Converted: &query.Converted{Missing: w.noRate}}
 	for id, row := range w.rows {
 		for _, e := range row.Entries {
@@ -86,6 +89,12 @@ func (w *steppedWeir) Metric(_ context.Context, name string, _ url.Values) (*que
 			}
 		}
 		sums := map[string]int64{"gmv": row.CreatedTotalMinor, "revenue": row.CapturedMinor, "refunds": row.RefundedMinor}
+		for _, e := range row.Entries {
+			at := time.UnixMilli(e.AtMs)
+			if !e.Undone && !to.IsZero() && (at.Before(from) || !at.Before(to)) {
+				sums[metrics[event.Type(e.Type)]] -= e.AmountMinor
+			}
+		}
 		if id != w.forget && row.Created && row.DeletedAtMs() == 0 {
 			answer.Series = append(answer.Series, query.Series{Labels: map[string]string{"currency": row.Currency},
 				Points: []query.Point{{Count: 1, Value: fmt.Sprint(sums[name])}}})
