@@ -97,6 +97,21 @@ func TestNowStaysWithLiveOrdersAfterAFirstImport(t *testing.T) {
 	}
 }
 
+func TestAPaymentMayBeOnAnotherDayThanItsOrderAndItsRefund(t *testing.T) {
+	t.Parallel()
+	up := startUp(t, "", "--partitions", "1")
+	defer up.stop()
+	up.wantStatus(http.StatusOK, "", http.MethodPost, "/v1/events", `[
+{"id":"a","type":"order.created","time":"2024-03-14T23:59:00Z","order_id":"7","currency":"EUR","total":100},
+{"id":"b","type":"payment.refunded","time":"2024-03-16T09:00:00Z","order_id":"7","currency":"EUR","amount":3}]`)
+	up.awaitAnswer("", "/v1/orders/7", `(?s)order\.created.*payment\.refunded`)
+
+	file := writeFile(t, "stripe.csv", "id,Created date (UTC),Amount,Amount Refunded,Currency,Captured,Status\n"+
+		"ch_1,2024-03-15 00:01:00,100.00,0.00,eur,true,Paid\n")
+	got := weir(t, invocation{args: []string{"import", "--server", up.api, "--accept", "same-sales", file}})
+	wantOutput(t, got, 0, "counts once: 1 order", "captured 100.00 EUR 100.00 EUR")
+}
+
 func TestAnUncheckedImportMarksAnswersUntilItIsCheckedOrUndone(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()

@@ -42,7 +42,7 @@ type census struct {
 	waiting int64  // orders with payments that the metrics don't have yet
 	rows    figures
 	days    period
-	onDays  figures // the money of the rows, without their captures and refunds of other days
+	onDays  figures // the part of the rows that the metrics of those days must have
 	metrics figures
 	lacking []string   // metrics that aren't defined
 	last    join.Order // the last one added
@@ -123,10 +123,15 @@ func (c *census) add(want *join.Order, stored []Totals) {
 	c.placed += min(got.Orders, 1)
 	c.rows.orders += got.Orders
 	c.rows.add(want.Currency, got.amounts())
-	c.onDays.add(want.Currency, got.within(c.days))
 	if got.Waiting {
 		c.waiting++
 	}
+
+	if isAttached := want.ID != want.OwnID; isAttached && !got.PlacedAt.IsZero() && !c.days.has(got.PlacedAt) {
+		got.Orders, got.Ordered = 0, 0 // a provider may book a payment days after its order
+	}
+	c.onDays.orders += got.Orders
+	c.onDays.add(want.Currency, got.within(c.days))
 }
 
 // moneyMetrics names the built-in metric for each of moneyKinds.
@@ -339,7 +344,7 @@ func (r *Report) compareMetrics(before, after *census, mayGrow bool) {
 			addReason(&r.Differences, text, fix, fmt.Sprintf("%s is %s instead of %s", name, format(metric), format(want)))
 		}
 	}
-	check("orders", before.rows.orders, after.rows.orders, before.metrics.orders, after.metrics.orders,
+	check("orders", before.onDays.orders, after.onDays.orders, before.metrics.orders, after.metrics.orders,
 		func(n int64) string { return fmt.Sprint(n) })
 	for _, c := range slices.Sorted(maps.Keys(after.rows.money)) {
 		for kind, name := range moneyMetrics {

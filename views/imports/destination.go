@@ -1,6 +1,7 @@
 package imports
 
 import (
+	"cmp"
 	"context"
 	"net/url"
 	"slices"
@@ -96,6 +97,7 @@ type Totals struct {
 	Waiting  bool   `json:"waiting,omitempty" doc:"a payment is waiting for its order, so metrics don't have it yet"`
 	Imported bool   `json:"imported,omitempty" doc:"some of the captures or refunds are from an import"`
 
+	PlacedAt time.Time    `json:"placed_at,omitzero" required:"false" doc:"of the latest order with this id"`
 	Payments []DatedMoney `json:"payments,omitempty" doc:"the captures and refunds that add up to those sums"`
 }
 
@@ -112,7 +114,7 @@ func (t *Totals) amounts() amounts { return amounts{t.Ordered, t.Captured, t.Ref
 func (t *Totals) within(days period) amounts {
 	rest := *t
 	for _, m := range t.Payments {
-		if m.At.Before(days.From) || !m.At.Before(days.To) {
+		if !days.has(m.At) {
 			rest.Captured, rest.Refunded = rest.Captured-m.Captured, rest.Refunded-m.Refunded
 		}
 	}
@@ -132,6 +134,7 @@ func TotalsOf(id string, row *table.Order) (all []Totals) {
 		if o.Created {
 			t := in(o.Currency)
 			t.Orders++
+			t.PlacedAt = cmp.Or(t.PlacedAt, time.UnixMilli(o.CreatedAtMs).UTC())
 			t.Ordered += o.CreatedTotalMinor
 		}
 		for _, e := range o.Entries {
