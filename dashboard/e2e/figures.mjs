@@ -64,7 +64,7 @@ const BOOKS = {
   'Declined orders': '1', 'Recovered orders': '0', 'Recovery rate': '0.0%', 'Recovered sales': '€0.00',
   'Disputes': '€0.00', 'Disputes closed': '€0.00', 'Paid, not shipped, any date': '6', 'On-time rate': '–',
   'Lifetime value, any date': '€123.75', 'Value not shipped, any date': '€141.50', 'Products refunded': '€10.00',
-  'Payments captured': '4', 'Payments failed': '1',
+  'Payments captured': '4', 'Payments failed': '1', 'Refund rate of products': '2.7%',
 }
 
 /** Runs in a page, and returns [name, value] for each tile, card, fact and row of totals. */

@@ -32,7 +32,7 @@ const pages = today => ({
   '/reports?range=today': [SALES, [/Net sales €280\.00/, /Net sales €5,250\.00/], [null, /Returns €30\.00/],
     [/France €100\.00/, /France €5,100\.00/], [/PayPal €200\.00/, /PayPal €170\.00/]],
   '/reports/products?range=today': [[/Product sales €280\.00/, /Product sales €5,280\.00/], [null, /Piano €5,000\.00/],
-    [null, /Refund rate 0\.6%/]],
+    [null, /Refund rate of products 0\.6%/]],
   '/reports/customers?range=today': [[/annFrance €100\.00/, /annFrance €5,100\.00/],
     [/Returning customers 0/, /Returning customers 1/]],
   '/reports/payments?range=today': [[/Money captured €300\.00/, /Money captured €5,300\.00/]],

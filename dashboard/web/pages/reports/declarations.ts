@@ -75,7 +75,7 @@ export const REPORTS: Record<string, Report> = {
   },
   products: {
     title: 'Products',
-    tiles: ['product_sales', 'units_sold', 'refund_rate'],
+    tiles: ['product_sales', 'units_sold', 'product_refund_rate'],
     fields: ['base_product', 'product', 'product_id', 'category', 'seller_id'],
     splits: [
       {

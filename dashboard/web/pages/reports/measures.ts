@@ -28,8 +28,7 @@ const VARIANTS: Record<string, Partial<Measure>> = {
 export function measureOf(name: string): Measure {
   const { figure = name, ...variant } = VARIANTS[name] ?? {}
   const { kind, unit = '' } = figureOf(figure) ?? {}
-  // Split by product, the refund rate is this figure. Only it can be split by the item's category too.
-  const title = titleOf(name === 'product_refund_rate' ? 'refund_rate' : name)
+  const title = titleOf(name)
   const allTime = /^(lifetime|unshipped)/.test(name)
   return {
     name,

@@ -13,7 +13,7 @@ import { Controls, addressWith, zoom } from '../../ui/metric/controls.js'
 import { pageParams, useCatalogue, watermarkOf } from '../../ui/metric/load.js'
 import type { Catalogue } from '../../ui/metric/load.js'
 import { periodOf } from '../../ui/metric/period.js'
-import { fieldOf, pageView, whereParam } from '../../ui/metric/view.js'
+import { pageView, whereParam } from '../../ui/metric/view.js'
 import type { Metric } from '../../ui/metric/view.js'
 import { REPORTS } from './declarations.js'
 import type { Report } from './declarations.js'
@@ -93,9 +93,7 @@ function commonFigure(catalogue: Catalogue, own: string[] = []): Metric {
 function One({ report, catalogue, has }: { report: Report; catalogue: Catalogue; has: Has }) {
   const view = pageView(commonFigure(catalogue, report.fields), pageParams())
   const scope = { view, catalogue, has }
-  // For the usual refund rate, a category would be the order's rather than the item's.
-  const hasCategory = view.where.some(one => fieldOf(one) === 'category')
-  const names = report.tiles.map(name => (hasCategory && name === 'refund_rate' ? 'product_refund_rate' : name))
+  const names = [...report.tiles]
   if (report.optional === route.value.params.get('figure')) names.push(report.optional)
   const tiles = available(names, has)
   const lines = has('payments') ? report.statement : undefined

@@ -27,13 +27,12 @@ var titles = map[string]string{
 
 // replacements has the figures that are kept for compatibility, and the ones that pages offer instead.
 var replacements = map[string]string{"gmv": Sales, "aov": "average_order_value", "items_sold": "units_sold",
-	"item_revenue": "product_sales", "top_products": "units_sold", "customers": "buying_customers",
-	"product_refund_rate": refundRate}
+	"item_revenue": "product_sales", "top_products": "units_sold", "customers": "buying_customers"}
 
 // details are the figures that only make sense beside another one.
 var details = []string{"gross_sales", "discounts", "returns", "taxes", "shipping", "uncaptured_sales", "overpayments",
 	"money_without_sale", "unpaid_value", "product_refunds", "gift_cards_sold", "tips_collected", "duties_collected",
-	"gift_card_payments", "store_credit_payments", "money_received"}
+	"gift_card_payments", "store_credit_payments", "money_received", "product_refund_rate"}
 
 // Title returns what people call a figure or a metric.
 func Title(name string) string {
