@@ -209,6 +209,18 @@ async function loadRest(get: Get, scope: Scope, measures: Measure[], period: Per
   return additive.length ? rest : undefined
 }
 
+const keyOf = (by: string[], labels: Row['labels']) => JSON.stringify(by.map(field => labels[field]))
+
+/** Returns a test of whether the row with a given key may have money in a currency without an exchange rate. */
+async function loadUnconverted(get: Get, scope: Scope, m: Measure, period: Period, by: string[], missing: string[]) {
+  if (!missing.length) return () => false
+  const others = scope.view.where.filter(([label]) => label !== 'currency')
+  const view = { ...scope.view, where: [...others, ...missing.map((code): Filter => ['currency', code])] }
+  const { figures, isCut } = await loadMeasure(get, { ...scope, view }, m, period, [...by, 'currency'])
+  const keys = new Set(figures.map(({ labels }) => keyOf(by, labels)))
+  return (key: string) => isCut || keys.has(key)
+}
+
 /** Loads a table's columns, and joins them by their labels. With `sort`, the server picks the rows of the first ones. */
 async function loadRows(get: Get, scope: Scope, measures: Measure[], period: Period, by: string[], sort?: string) {
   const plain = { ...scope, view: { ...scope.view, compare: 'none' } }
@@ -216,33 +228,36 @@ async function loadRows(get: Get, scope: Scope, measures: Measure[], period: Per
     sort ? loadFormulas(get, scope.view, measures, period, { by: by.join(), sort, limit: MAX_ROWS }) : null,
     scope.view.compare === 'none' ? null : loadMeasure(get, scope, measures[0], period, by),
   ])
-  const keyOf = (labels: Row['labels']) => JSON.stringify(by.map(field => labels[field]))
-  const changes = new Map(compared?.figures.map(figure => [keyOf(figure.labels), figure]))
+  const changes = new Map(compared?.figures.map(figure => [keyOf(by, figure.labels), figure]))
   const loadOne = async (m: Measure) => {
     const { figures, warnings, isCut, answer } = await loadMeasure(get, plain, m, period, by)
     const rows = figures.map(({ labels, value, count }): Row => ({
       labels,
       values: { [m.name]: m.counts ? count : value },
     }))
-    return { measures: [m], rows, warnings, isCut, lacksRates: !!answer.converted?.missing.length }
+    const lacksRate = await loadUnconverted(get, plain, m, period, by, answer.converted?.missing ?? [])
+    return { measures: [m], rows, warnings, isCut, lacksRate }
   }
   const others = await Promise.all(measures.filter(m => !first?.measures.includes(m)).map(loadOne))
-  const parts = first ? [first, ...others] : others
+  const parts = first ? [{ ...first, lacksRate: () => false }, ...others] : others
   // A count or a sum that a complete list lacks is 0. Money without an exchange rate is unknown.
-  const blanks = parts.flatMap(part =>
-    part.measures.map(m => [
-      m.name,
-      part.isCut || ('lacksRates' in part && part.lacksRates) || isAverage(viewOf(scope, m)) ? null : 0,
-    ]),
-  )
+  const blanks = (key: string) =>
+    parts.flatMap(part =>
+      part.measures.map(m => [m.name, part.isCut || part.lacksRate(key) || isAverage(viewOf(scope, m)) ? null : 0]),
+    )
   const rows = new Map<string, Row>()
   const isCut = !!parts[0].isCut
   // A list that was cut doesn't show that a row which it lacks has fallen to zero.
   const earlier = isCut ? [] : (compared?.figures.map(({ labels }) => ({ labels, values: {} })) ?? [])
   for (const { labels, values } of [...parts.flatMap(part => part.rows), ...earlier]) {
-    const key = keyOf(labels)
-    const known = rows.get(key)?.values ?? Object.fromEntries(blanks)
-    rows.set(key, { labels, values: { ...known, ...values }, compared: changes.get(key) })
+    const key = keyOf(by, labels)
+    const known = rows.get(key)?.values ?? Object.fromEntries(blanks(key))
+    const [all, change] = [{ ...known, ...values }, changes.get(key)]
+    rows.set(key, {
+      labels,
+      values: all,
+      compared: change && all[measures[0].name] == null ? { ...change, value: null } : change,
+    })
   }
   const listed = [...rows.values()].filter(
     row => measures.some(m => row.values[m.name]) || (row.compared && isListed(row.compared)),
