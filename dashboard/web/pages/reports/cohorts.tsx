@@ -3,6 +3,7 @@ import * as f from '../../format.js'
 import { h } from '../../html.js'
 import { Asked, Panel } from '../../parts.js'
 import { facts } from '../../range.js'
+import { plural } from '../../say.js'
 import { Behind, Warnings } from '../../ui/notes.js'
 import type { Filter, View } from '../../ui/metric/view.js'
 import { measureOf } from './measures.js'
@@ -10,9 +11,11 @@ import { fileOf } from './split.js'
 import { Value, loadFormulas, ordersOf, useAnswers, useTablePin } from './values.js'
 import type { Scope } from './values.js'
 
-const MONTHS = 12
+/** The table's oldest cohort has had a whole year to order again. */
+const MONTHS = 13
 const SHADES = 3
 const BY = ['first_order_month', 'months_since_first_order']
+const TOO_MANY = 'There are too many months to load, so some values are missing.'
 
 const labelOf = (t: number) => new Date(t + f.offset(t)).toISOString().slice(0, 7)
 
@@ -31,9 +34,13 @@ export function Cohorts({ scope }: { scope: Scope }) {
   const last = Date.parse(facts.value!.last_order!)
   const span = { from: f.startOfMonth(last, 1 - MONTHS), to: f.startOfMonth(last, 1) }
   const loaded = useAnswers({ ...scope, view }, span, get =>
-    loadFormulas(get, view, [customers], span, { by: BY.join(), limit: 10_000 }),
+    loadFormulas(get, view, [customers], { ...span, from: 0 }, { by: BY.join(), limit: 10_000 }),
   )
-  const { rows = [], warnings = [] } = loaded.data ?? {}
+  const rows = loaded.data?.rows.filter(row => row.values[customers.name]) ?? []
+  const warnings = [...(loaded.data?.warnings ?? []), ...(loaded.data?.isCut ? [TOO_MANY] : [])]
+  const older = rows
+    .filter(({ labels }) => labels[BY[0]] < labelOf(span.from) && labels[BY[1]] === '0')
+    .reduce((sum, row) => sum + row.values[customers.name]!, 0)
   const counts = new Map(rows.map(row => [BY.map(field => row.labels[field]).join(), row.values[customers.name]]))
   const cohorts = Array.from({ length: MONTHS }, (_, i) => {
     const start = f.startOfMonth(span.from, i)
@@ -90,6 +97,12 @@ export function Cohorts({ scope }: { scope: Scope }) {
             </tbody>
           </table>
         </div>
+        {older > 0 && (
+          <p class="muted sm reports-rest">
+            {plural(older, 'customer')} first ordered before {f.day(span.from, true, { day: undefined })}. The CSV has
+            their cohorts too.
+          </p>
+        )}
       </Asked>
     </Panel>
   )
