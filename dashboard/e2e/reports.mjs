@@ -69,4 +69,37 @@ export function reports(at) {
       'https://mugs.myshopify.com/admin/orders/5162')
     await close(page)
   })
+
+  test('reports tell zero from unknown, and say what they leave out', async t => {
+    const shop = await Shop.empty()
+    t.after(() => shop.close())
+    const event = (type, order, day, more) => JSON.stringify({ id: order + type, type, order_id: order,
+      time: day + 'T10:00:00Z', currency: 'EUR', ...more })
+    const sale = (order, day, { currency = 'EUR', ...more } = {}) => [
+      event('order.created', order, day, { customer_id: order, country: 'DE', total: 40, currency, ...more }),
+      event('payment.captured', order, day, { payment_id: 'p-' + order, amount: 40, currency }),
+    ]
+    const items = [{ product_id: 'mug', quantity: 4, price: 10 }]
+    await shop.send([...sale('oldest', '2025-01-05'), ...sale('old', '2025-03-05'),
+      ...sale('before', '2026-03-02', { country: 'AT' }), ...sale('mugs', '2026-03-09', { items }),
+      ...sale('pounds', '2026-03-09', { country: 'GB', currency: 'GBP', items }), ...sale('bare', '2026-03-10'),
+      event('payment.refunded', 'mugs', '2026-03-11', { payment_id: 'p-mugs', amount: 10 })])
+
+    const week = '?from=2026-03-08T00:00Z&to=2026-03-15T00:00Z&compare=previous'
+    const page = await open(at().browser, shop.url + '/reports' + week)
+    const rowsOf = id => text(`[aria-labelledby=p-${id}] tbody`)
+    await shows(page, 'a country that fell to zero', rowsOf('places'), /Austria€0\.00/)
+    await shows(page, 'a country without an exchange rate', rowsOf('places'), /United Kingdom–/)
+
+    await page.click('.place-tabs a:text-is("Products")')
+    await shows(page, 'the refund rate of the only product', rowsOf('products'), /25\.0%$/)
+    await shows(page, 'the same in the tile', tile('Refund rate of products'), '25.0%')
+    await shows(page, 'the bare order', text('main'), /1 order worth €40\.00 without lines, placed on 10 Mar/)
+    await shows(page, 'that of the earlier week', text('main'), /without lines, placed on 2 Mar/)
+
+    await page.click('.place-tabs a:text-is("Customers")')
+    await shows(page, 'the oldest cohort', text('.reports-cohorts tbody th'), 'Mar 2025')
+    await shows(page, 'the older ones', text('[aria-labelledby=p-cohorts]'), /1 customer first ordered before Mar 2025/)
+    await close(page)
+  })
 }

@@ -18,8 +18,14 @@ export const Behind = ({ href, children }: { href?: string | false; children: Co
     <>{children}</>
   )
 
-/** Warnings with one code say the same, if with other numbers. */
-const kindOf = (text: string) => noteOf(text)?.code || text
+/**
+ * Warnings with one code say the same, if with other numbers. But orders without lines are named for each period,
+ * because an import can leave the earlier one without any products.
+ */
+function kindOf(text: string) {
+  const code = noteOf(text)?.code
+  return code && code !== 'no_lines' ? code : text
+}
 
 const lacksRate = (text: string) => kindOf(text) === 'no_rate'
 const CURRENCIES = /[A-Z]{3}(, [A-Z]{3})*/

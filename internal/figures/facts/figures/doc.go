@@ -19,6 +19,7 @@
 //	gaps.go       warnings about data that the shop doesn't send
 //	notes.go      the warnings' codes and plain words
 //	unpaid.go     warnings about the orders that sales leave out
+//	lineless.go   the warning about the orders that product figures leave out
 //	unknown.go    fields that the archive drops, and the values that are unknown without them
 //	period.go     ranges, and the earlier periods that they compare with
 //	imports.go    where the data of a shop with imported files ends

@@ -75,6 +75,7 @@ func (r *Reader) checkGaps(ctx context.Context, q facts.Query) (err error) {
 	if uses("sold", facts.Sold, Sales, "net_sales", "gross_sales") {
 		err = errors.Join(err, r.checkSales(ctx, q))
 	}
+	err = errors.Join(err, r.checkLines(ctx, q))
 	if uses("unshipped") && none("dispatched", "delivered") {
 		r.warnOf(NoShipments, noShipments)
 	}

@@ -8,7 +8,7 @@ import (
 	"weir/views/query"
 )
 
-// The warnings that have a code, besides those in gaps.go, imports.go and unpaid.go.
+// The warnings that have a code, besides those in gaps.go, imports.go, lineless.go and unpaid.go.
 const (
 	notStored      = "The latest changes to orders aren't stored yet, so they are missing here."
 	roughQuantiles = "Quantiles are estimates, within 1%."

@@ -25,9 +25,10 @@ type Reader struct {
 	Now            time.Time      // zero: no warnings are weighed
 	Weighed        []query.Caveat // see Notes
 
-	checked []facts.Period  // see checkSales
-	gaps    map[string]Gap  // by warning
-	found   map[string]bool // see hasOrder
+	checked      []facts.Period  // see checkSales
+	checkedLines []facts.Period  // see checkLines
+	gaps         map[string]Gap  // by warning
+	found        map[string]bool // see hasOrder
 }
 
 // StatusesBehind is the warning for an answer that depends on risk statuses while they trail the verdicts.

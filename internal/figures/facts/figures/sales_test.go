@@ -216,6 +216,36 @@ func TestOrdersThatAreNotKnownToBePaidAreNamed(t *testing.T) {
 	}
 }
 
+func TestProductFiguresNameTheOrdersWithoutLines(t *testing.T) {
+	s := newShop(t, builtIn(""))
+	sell := func(placed, paid, order, fields string) {
+		s.send(placed, "order.created", order, `"total":"30",`+fields)
+		s.send(paid, "payment.captured", order, `"payment_id":"p","amount":"30"`)
+	}
+	sell("2025-12-30T10", "2026-01-02T10", "paid later", `"country":"DE"`)
+	sell("2026-01-07T10", "2026-01-07T10", "bare", `"country":"FR"`)
+	sell("2026-02-03T10", "2026-02-03T10", "mug", `"items":[{"product_id":"mug","quantity":1,"price":"30"}]`)
+	s.settle("2026-03-10T12")
+
+	const both = "2 orders worth 60.00 EUR, placed from 2025-12-30 to 2026-01-07."
+	const french = "1 order worth 30.00 EUR, placed on 2026-01-07."
+	for question, want := range map[string]string{"units_sold?from=2026-01-01&to=2026-02-01": both,
+		"product_sales?where=product:mug": both, "product_refund_rate": both, "units_sold?by=country&top=1": both,
+		"units_sold?from=2026-02-01&to=2026-03-01&compare=previous": both,
+		"units_sold?where=country:FR":                               french, "items_sold?from=2026-01-01": french} {
+		got := s.ask(figures.Facts, question).Warnings
+		if !slices.Equal(got, []string{figures.NoLines + want}) {
+			t.Errorf("%s warns %q", question, got)
+		}
+	}
+	for _, question := range []string{"units_sold?from=2026-02-01", "sales"} {
+		got := s.ask(figures.Facts, question).Warnings
+		if got != nil {
+			t.Errorf("%s warns %q", question, got)
+		}
+	}
+}
+
 func TestEachFigureHasItsOwnTitle(t *testing.T) {
 	set, byTitle := must(builtIn("").Compile()), map[string]string{}
 	for _, f := range figures.All(set) {

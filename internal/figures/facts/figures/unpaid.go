@@ -71,11 +71,16 @@ func (r *Reader) placedIn(q facts.Query) facts.Query {
 	return placed
 }
 
-// warnOfOrders adds a warning with the number, value and dates of the orders that meet more conditions, if any do.
-func (r *Reader) warnOfOrders(ctx context.Context, gap Gap, start string, q facts.Query, value string,
-	where ...facts.Condition,
-) error {
-	placed := q
+// someOrders describes the orders that a warning is about. The zero value means that there are none.
+type someOrders struct {
+	text  string // their number and value
+	when  string // their dates, as the end of a sentence
+	first int64  // when the oldest was placed
+}
+
+// describeOrders describes a query's orders that meet more conditions.
+func (r *Reader) describeOrders(ctx context.Context, q facts.Query, value string, where []facts.Condition,
+) (someOrders, error) {
 	q.Where, q.Sort = slices.Concat(where, q.Where), []string{"-orders"}
 	q.Values = []facts.Value{
 		{Name: "orders", Aggregate: facts.Aggregate{Function: facts.Distinct, Field: facts.OrderID}},
@@ -84,7 +89,7 @@ func (r *Reader) warnOfOrders(ctx context.Context, gap Gap, start string, q fact
 		{Name: "last", Aggregate: facts.Aggregate{Function: facts.Max, Field: facts.CreatedAt}}}
 	result, err := r.Scan(ctx, q)
 	if err != nil || len(result.Groups) == 0 {
-		return err
+		return someOrders{}, err
 	}
 	var amounts []string
 	orders, first, last := int64(0), int64(math.MaxInt64), int64(0)
@@ -107,6 +112,19 @@ func (r *Reader) warnOfOrders(ctx context.Context, gap Gap, start string, q fact
 	if from != to {
 		when = ", placed from " + from + " to " + to + "."
 	}
+	return someOrders{text, when, first}, nil
+}
+
+// warnOfOrders adds a warning about the orders that meet more conditions, if any do.
+func (r *Reader) warnOfOrders(ctx context.Context, gap Gap, start string, placed facts.Query, value string,
+	where ...facts.Condition,
+) error {
+	some, err := r.describeOrders(ctx, placed, value, where)
+	if some.text == "" {
+		return err
+	}
+
+	text, when := some.text, some.when
 	note := query.Caveat{Code: "not_refunded", Warning: start + text + when,
 		Text: "Sales include " + text + " cancelled without a refund" + when}
 	if r.warnOf(gap, note.Warning); r.Now.IsZero() {
@@ -115,7 +133,7 @@ func (r *Reader) warnOfOrders(ctx context.Context, gap Gap, start string, q fact
 	if gap == UnpaidOrders {
 		due := r.Now.Truncate(paidWithin).Add(-paidWithin) // whole hours keep the query in the cache
 		note.Code, note.Text = "unpaid", "Sales leave out "+text+" awaiting payment"+when
-		note.Minor = first >= due.UnixMilli()
+		note.Minor = some.first >= due.UnixMilli()
 		where = append(slices.Clip(where),
 			facts.Condition{Field: facts.CreatedAt, Operator: facts.Less, Values: []string{due.UTC().Format(time.RFC3339)}})
 	}
