@@ -83,10 +83,10 @@ func TestAMonitorOnATopListWatchesItsTotal(t *testing.T) {
 		stored.Send(t, noon.Add(-5*time.Minute), "order.created", id,
 			`"items":[{"product_id":"`+id+`","quantity":2,"price":"5.00"}]`)
 	}
-	for where, want := range map[string]string{"": "6", "product_id:mug": "2"} {
+	for where, want := range map[string]string{"": "of all entries was 6", "product_id:mug": "for product_id:mug was 2"} {
 		fields := `metric: top_products, when: above, limit: 1, for: 15m, where: ["` + where + `"]`
 		got := outcome(s.evaluate(s.monitor(fields), noon, false))
-		if !strings.HasPrefix(got, "firing: The total of all entries was "+want+" in") {
+		if !strings.HasPrefix(got, "firing: The total "+want+" in") {
 			t.Errorf("%q: %s", where, got)
 		}
 	}

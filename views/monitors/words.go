@@ -44,9 +44,18 @@ func (t *test) figureOf(r result) string {
 	if t.m.Quantile != 0 {
 		text = "The p" + decimal(t.m.Quantile*100) + " was " + text
 	} else if t.def.Kind == metric.Top {
-		text = "The total of all entries was " + text
+		text = "The total " + t.entries() + " was " + text
 	}
 	return text
+}
+
+// entries names the part of a top list that the monitor adds up.
+func (t *test) entries() string {
+	conditions := conditionsOf(t.m)
+	if len(conditions) == 0 {
+		return "of all entries"
+	}
+	return "for " + strings.Join(conditions, ", ")
 }
 
 // summary describes a result and its limit.
