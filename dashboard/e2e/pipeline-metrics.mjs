@@ -131,6 +131,23 @@ export function pipelineMetrics(at) {
       await close(page)
     })
 
+    test('Explore charts a metric that has only a sliding window', async () => {
+      const page = await open(at().browser)
+      const saved = await page.request.put(shop.url + '/v1/metric-definitions/recent?author=ana', {
+        data: 'on: order.created\nvalue: count\nwindows: [{every: "sliding-5m:1m", keep: 48h}]\n',
+        headers: { 'Content-Type': 'application/yaml' } })
+      assert.ok(saved.ok(), await saved.text())
+      await until('the metric is counted', async () => {
+        const answer = await (await fetch(shop.url + '/v1/metrics/recent')).json()
+        return [answer.meta?.partial === false, answer]
+      })
+
+      await page.goto(`${shop.url}/explore/recent?from=${dateOf(21)}&to=${dateOf(1)}`)
+      await shows(page, 'the total', text('.metric-total b'), '11')
+      await shows(page, 'the chart', `!!document.querySelector('[aria-label*="over time"]')`, true)
+      await close(page)
+    })
+
     test('a figure is compared with the period that the address names', async () => {
       const page = await open(at().browser, `${shop.url}/explore/orders?from=${dateOf(2)}&to=${dateOf(1)}`)
       const total = text('.metric-total'), picker = '[aria-label="Compare with"]'

@@ -36,11 +36,14 @@ function withFacts(c: api.MetricsOutputBody): Catalogue {
     .filter(one => !c.metrics.some(m => m.name === one.name))
     .map(one => ({ ...one, labels: [], windows: [], derived: false, factsOnly: true }) as Metric)
   const metrics = [...c.metrics, ...others].map((m: Metric) => {
-    const figure = m.factsOnly || !overlaps(m) ? figures.find(one => one.name === m.name) : undefined
+    // A sliding window has no history, so such a metric is charted from the stored orders if they have what it counts.
+    const onlySlides = m.windows.every(w => w.kind === 'sliding')
+    const figure = onlySlides || !overlaps(m) ? figures.find(one => one.name === m.name) : undefined
     // A metric without labels has null.
     return {
       ...m,
       labels: m.labels ?? [],
+      windows: figure && onlySlides && !m.factsOnly ? FACT_WINDOWS : m.windows,
       orders,
       ...(figure && { table: figure.table, fields: figure.fields, normal: figure.normal, storedSince }),
     }
