@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"sync"
 
 	"weir/topology"
 	"weir/topology/logic"
@@ -13,7 +14,10 @@ import (
 
 // ended sums the deltas of all sessions that end in one transaction. Most of them fall into the same few windows, so
 // this saves records.
-type ended struct{ sums map[sumKey]*table.Cell }
+type ended struct {
+	mu   sync.Mutex // partitions process their records concurrently, and a late one can end a session
+	sums map[sumKey]*table.Cell
+}
 
 // sumKey identifies a sum. Deltas of different shapes are summed separately, because they go to different rows.
 type sumKey struct {
@@ -24,6 +28,9 @@ type sumKey struct {
 
 // add adds d to its sum. It may retain d.Cell.
 func (e *ended) add(m *metric.Metric, d metric.Delta, isUndone bool) error {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+
 	if e.sums == nil {
 		e.sums = map[sumKey]*table.Cell{}
 	}
@@ -73,7 +80,11 @@ func (g *processor) BeforeCommit(tx logic.Transaction) error {
 }
 
 // Held implements logic.Collector.
-func (g *processor) Held() int { return len(g.ended.sums) }
+func (g *processor) Held() int {
+	g.ended.mu.Lock()
+	defer g.ended.mu.Unlock()
+	return len(g.ended.sums)
+}
 
 // Rollback implements logic.Collector.
 func (g *processor) Rollback() { clear(g.ended.sums) }

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"strings"
+	"sync"
 	"testing"
 
 	"google.golang.org/protobuf/proto"
@@ -133,5 +134,43 @@ func TestSessionsAreTheSameInAnyOrderOfArrival(t *testing.T) {
 		if maps.DeleteFunc(want, isOther); len(want) == 0 || !maps.EqualFunc(got, want, isAlike) {
 			t.Fatalf("seed %d: late orders give\n%+v, want\n%+v", seed, got, want)
 		}
+	}
+}
+
+func TestPartitionsCanEndSessionsAtTheSameTime(t *testing.T) {
+	set, err := metric.Load("test", []byte(`
+defaults: {windows: [{every: 1h, keep: 9d}], grace: 1h, max_series: 100}
+metrics: [{name: visits, on: order.created, value: count, session: {by: customer_id, gap: 30m}}]
+`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	row, err := (&table.Cell{Sessions: []*table.Session{{StartMs: 1, EndMs: 2}}}).MarshalVT()
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	const partitions, each = 4, 500
+	var all ended
+	var working sync.WaitGroup
+	for range partitions {
+		working.Go(func() {
+			f := &fold{set: set, rows: &memory{rows: map[string][]byte{}}, ended: &all}
+			for range each {
+				in := &Input{Key: "visits/session-30m/1970-01-01T00:00:00Z/c", Timer: true, Watermark: 3_600_000}
+				if err := f.timer(in, row); err != nil {
+					t.Error(err)
+				}
+			}
+		})
+	}
+	working.Wait()
+
+	counted := int64(0)
+	for _, sum := range all.sums {
+		counted += sum.Count
+	}
+	if counted != partitions*each {
+		t.Errorf("counted %d sessions, want %d", counted, partitions*each)
 	}
 }
