@@ -54,7 +54,8 @@ var stores = []store{
 		internal/figures/facts/scan.Cache internal/figures/facts/firstpage.Cache
 		views.feeds views.LinkFeed internal/figures/questions.queryCache views/assessments.unstored views/checkout.Service
 		views/deadletter.writing views/labels.Service views/live.cork views/live.pushes
-		internal/operate/tail.windows views/personal.opened views/prom.valueCounters`},
+		internal/operate/tail.windows views/personal.opened views/prom.valueCounters
+		processors/metrics.ended`},
 	{fate: impersonal,
 		files: `topology/statefile internal/files/connect/command.go cmd/weir/access.go
 		internal/app/core/keys.go internal/app/node/protections.go internal/app/env/locate.go
