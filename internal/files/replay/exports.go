@@ -2,6 +2,7 @@ package replay
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 
@@ -10,24 +11,25 @@ import (
 	"weir/views/imports"
 )
 
-// explainExports returns the error for files in which no record was an event, if weir import can read them. Otherwise
-// it returns nil.
+// withAdviceOnExports completes the error about files in which no record was an event, if weir import can read them.
 //
 // A replay doesn't send that reading. It can't compare it with the stored orders, ask questions or be undone.
-func explainExports(ctx context.Context, e *env.Env, files []string) error {
+func withAdviceOnExports(ctx context.Context, e *env.Env, files []string, refusal error) error {
 	shop := e.Shop.Settings()
 	o := imports.Options{Tables: e.Tables, ShopZone: shop.Location().String(), ShopCurrency: shop.Currency}
 	p, err := imports.Propose(ctx, files, o)
 	if err != nil || len(p.Used) == 0 || p.Preview.Orders == 0 {
-		return nil // the replay's own message says why the records were refused
+		return refusal
 	}
 
 	var names []string
 	for _, name := range p.Used {
 		names = append(names, spelling.ShellWord(name))
 	}
-	return fmt.Errorf("nothing was sent, because no record is an event in a configured format. As an export, the "+
-		"input has %s.\nTo load and check them, run:\n  weir import %[2]s\n"+
-		"To replay them instead, first save their mapping:\n  weir connect --write mapping.yaml %[2]s\n"+
-		"  weir replay --config mapping.yaml %[2]s", spelling.Count(p.Preview.Orders, "order"), strings.Join(names, " "))
+	advice := fmt.Errorf(`as an export, the input has %s. To load and check it, run:
+        weir import %[2]s
+To replay it instead, first save its mapping:
+        weir connect --write mapping.yaml %[2]s
+        weir replay --config mapping.yaml %[2]s`, spelling.Count(p.Preview.Orders, "order"), strings.Join(names, " "))
+	return errors.Join(refusal, advice)
 }

@@ -47,7 +47,7 @@ func Run(ctx context.Context, e *env.Env, files []string) error {
 	err = r.files(ctx, e.Stdin, files, NewProgress(e.Stderr, total))
 	err = cmp.Or(err, finish(), r.tell(e.Stdout))
 	if r.Taken == 0 && r.Tables == nil && (err != nil || r.refused > 0) {
-		err = cmp.Or(explainExports(ctx, e, files), err)
+		err = withAdviceOnExports(ctx, e, files, cmp.Or(err, r.MostlyRefused()))
 	}
 	switch {
 	case err != nil:
