@@ -88,7 +88,7 @@ func TestImportsRespectRolesMasksAuditAndErasure(t *testing.T) {
 	up.wantReply(admin, http.MethodPut, third, recordOf("x", "hash of bbbbbbbb"), http.StatusOK, "")
 	up.wantReply(viewer, http.MethodPost, second+"/undo", replace, http.StatusForbidden, "role admin")
 	up.wantReply(analyst, http.MethodPost, second+"/undo", replace, http.StatusForbidden, "role admin")
-	up.wantReply(admin, http.MethodPost, second+"/undo", replace, http.StatusOK, `"undoing"`)
+	up.wantReply(admin, http.MethodPost, second+"/undo", replace, http.StatusOK, `"undo":{`)
 	up.awaitAnswer(admin, "/v1/imports", `"id":"bbbbbbbb","state":"undone"`)
 
 	up.awaitAnswer(admin, "/v1/audit?action=undo-import", "replaced by cccccccc")
@@ -130,7 +130,7 @@ func TestAnUndoSurvivesAKillAndARestore(t *testing.T) {
 	up.importOrders("", "aaaaaaaa", "a.csv", "o-1", "o-2")
 	up.importOrders("", "bbbbbbbb", "b.csv", "o-3", "o-4")
 	up.awaitAnswer("", importedOrders, `"value":4\b`)
-	up.wantReply("", http.MethodPost, "/v1/imports/aaaaaaaa/undo", "", http.StatusOK, `"undoing"`)
+	up.wantReply("", http.MethodPost, "/v1/imports/aaaaaaaa/undo", "", http.StatusOK, `"undo":{`)
 	up.kill()
 
 	up = launchUp(t, "", "--data", data)
