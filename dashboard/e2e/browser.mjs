@@ -42,6 +42,7 @@ export const open = async (browser, url, options) => openIn(await profile(browse
 export async function openIn(context, url) {
   const page = await context.newPage()
   page.wrong = []
+  page.failures = [] // the bodies of server errors, which name their causes
   page.serverAway = false
   page.on('console', m => {
     const path = m.location().url.replace(/^\w+:\/\/[^/]+/, '') // without the port, which could look like a status
@@ -50,6 +51,9 @@ export async function openIn(context, url) {
   page.on('pageerror', e => page.wrong.push('exception: ' + e.stack))
   page.on('requestfailed', r => { if (r.failure()?.errorText !== 'net::ERR_ABORTED') wrong(page, `request: ${r.url()} ${r.failure()?.errorText}`) }) // a page that is left aborts what it asked
   page.on('response', r => { if (r.status() >= 400) wrong(page, `request: ${r.url()} ${r.status()}`) })
+  page.on('response', async r => {
+    if (r.status() >= 500) page.failures.push((await r.text().catch(e => e.message)).slice(0, 500))
+  })
   if (url) await page.goto(url)
   return page
 }
@@ -89,7 +93,7 @@ export async function close(page) {
   const context = page.context()
   await page.close()
   if (!context.pages().length) await context.close()
-  assert.deepEqual(page.wrong, [], 'errors in the browser')
+  assert.deepEqual(page.wrong, [], ['errors in the browser', ...(page.failures ?? [])].join('\n'))
 }
 
 /** Waits until the expression, evaluated in the page, is what is wanted. */
