@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"weir/cmd/weir/env"
 	"weir/cmd/weir/revisions"
 	"weir/internal/domain/metric"
 	"weir/internal/domain/window"
@@ -147,6 +148,9 @@ func checkMetrics(a *app, files []string, prune bool) error {
 		}
 		fmt.Fprintf(a.err, "warning: these files can be applied, but weir wouldn't start with them alone: %v\n", err)
 	}
+	for _, doubt := range set.Warnings() {
+		fmt.Fprintln(a.err, "warning:", env.Printable(doubt.Error()))
+	}
 	if len(d.Metrics) > 0 {
 		err = printMetricSummary(a.out, d, set)
 	}
@@ -161,7 +165,7 @@ func printMetricSummary(out io.Writer, d *metric.Document, set *metric.Set) erro
 	for _, one := range d.Metrics {
 		m := set.Lookup(one.Name)
 		names[m.Name] = true
-		if m.Kind == metric.Ratio {
+		if m.Rows() == nil {
 			fmt.Fprintf(w, "%s\t%s\t-\t%s\t-\t0\n", m.Name, m.Kind, strings.Join(m.Labels, " "))
 			continue
 		}

@@ -14,6 +14,7 @@ import (
 	"weir/cmd/weir/inspect"
 	"weir/internal/lib/spelling"
 	"weir/topology/rulebook"
+	"weir/views/figures"
 	"weir/views/query"
 	"weir/views/sales/windowed"
 )
@@ -37,15 +38,15 @@ func newMetricsAdd(sys system) *cobra.Command {
 		if draft.On == "" {
 			return env.Usage(errors.New("missing --on; name the events to count, such as payment.failed"))
 		}
-		draft.Name = args[0]
+		draft.Name, draft.Labels = args[0], figures.Names(draft.Labels)
 		return a.addMetric(ctx, windowed.NewMetric{MetricDraft: draft, Author: a.Author(by.author), Comment: by.comment},
 			isDryRun)
 	}, clusterSettings...)
 	flags := c.Flags()
 	flags.StringVar(&draft.On, "on", "", "`type` of the events to count, such as payment.failed")
-	flags.StringVar(&draft.Where, "where", "", "count only events that meet a `condition`, such as 'country == DE'")
-	flags.StringVar(&draft.Value, "value", "count", "what to compute, such as sum(amount) or distinct(customer)")
-	flags.StringSliceVar(&draft.Labels, "by", nil, "`labels` to split by, such as bin,country")
+	flags.StringVar(&draft.Where, "where", "", "count only events that meet a `condition`, such as 'total > 100'")
+	flags.StringVar(&draft.Value, "value", "count", "what to compute, such as sum(amount), max(total) or distinct(customer)")
+	flags.StringArrayVar(&draft.Labels, "by", nil, "`labels` to split by, such as bin,country or 'large=total > 100'")
 	flags.StringVar(&draft.Window, "window", "1m", "length of a window, or LENGTH:STEP for a hopping one")
 	flags.StringVar(&draft.Keep, "keep", "", "how long to keep windows (default: 6h to 5y, by their step)")
 	flags.StringVar(&draft.Each, "each", "", "item or seller: count each line or seller that the event is about")
@@ -74,8 +75,8 @@ func (a *app) addMetric(ctx context.Context, m windowed.NewMetric, isDryRun bool
 			return err
 		}
 		watch := "weir metrics watch " + added.Name
-		if len(m.Labels) > 0 {
-			watch += " --by " + strings.Join(m.Labels, ",")
+		if names, _ := figures.LabelNames(m.Labels); len(names) > 0 {
+			watch += " --by " + strings.Join(names, ",")
 		}
 		outcome = fmt.Sprintf("added %s in revision %d; follow it with `%s`", added.Name, added.Revision, watch)
 	}

@@ -21,10 +21,12 @@ import (
 
 	"weir/cmd/weir/env"
 	"weir/cmd/weir/inspect"
+	"weir/internal/domain/expr"
 	"weir/internal/domain/metric"
 	"weir/internal/event"
 	"weir/internal/lib/csvtext"
 	"weir/internal/lib/zones"
+	"weir/views/figures"
 	"weir/views/figures/questions"
 	"weir/views/query"
 )
@@ -39,19 +41,20 @@ var (
 
 // queryFlags are passed on as the parameters of the same name. Some apply only to a table or only to a figure.
 var queryFlags = []struct{ name, only, help string }{
-	{"by", "", "group by these comma-separated `fields`"},
-	{"where", "", "filter by a `condition` such as country:DE or 'total>=100'; can be repeated"},
+	{"by", "", "group by these comma-separated `fields`, or expressions such as 'large=total > 100'"},
+	{"where", "", "filter by a `condition` such as country:DE or 'total >= 100 and not paid'; can be repeated"},
 	{"from", "", "start of the range: a date, a `time`, or now-30d"},
 	{"to", "", "end of the range, exclusive: a date or a `time`"},
 	{"window", "", "also group by this `unit`: hour, day, week, month, quarter or year"},
 	{"tz", "", "time `zone` for dates and windows (default: the shop's)"},
 	{"value", "table", "for a table: a `column` such as 'sum(total)'; can be repeated (default count)"},
+	{"having", "table", "for a table: keep the groups that meet a `condition` such as 'count >= 20'"},
 	{"time", "table", "for a table: the `field` that the range and window apply to"},
 	{"sort", "table", "for a table: sort by these `columns`; -count sorts in descending order"},
 	{"limit", "table", "for a table: maximum `number` of rows (default 1000)"},
 	{"top", "figure", "for a metric: show this `number` of the largest groups, and merge the rest"},
 	{"compare", "figure", "for a metric: compare with an earlier `period`: previous, week, year or its first date"},
-	{"quantiles", "figure", "for a metric of durations: comma-separated `numbers` from 0 to 1"},
+	{"quantiles", "figure", "for a distribution: comma-separated `numbers` from 0 to 1"},
 }
 
 // queryCommand holds the flags of weir query.
@@ -125,7 +128,7 @@ func (q *queryCommand) run(ctx context.Context, name string) error {
 
 // moveWindow reads --by day as --window day, unless there is a field of that name.
 func (q *queryCommand) moveWindow(ctx context.Context) error {
-	by := strings.FieldsFunc(strings.Join(q.params["by"], ","), func(r rune) bool { return r == ',' || r == ' ' })
+	by := figures.Names(q.params["by"])
 	i := slices.IndexFunc(by, func(name string) bool {
 		return slices.Contains([]string{"hour", "day", "week", "quarter", "year"}, name)
 	})
@@ -158,15 +161,15 @@ func inCapitals(where string) string {
 
 // noteNoMatch says how to check a filter that has left no rows.
 func (q *queryCommand) noteNoMatch(name string, rows int) {
-	if field, _, ok := strings.Cut(q.params.Get("where"), ":"); ok && rows == 0 {
+	if short, _ := expr.ParseShort(q.params.Get("where")); strings.HasSuffix(short.Operator, ":") && rows == 0 {
 		fmt.Fprintf(q.err, "note: nothing matches. Values are case-sensitive; `weir query %s --by %s` lists them\n", name,
-			strings.TrimSuffix(field, "!"))
+			short.Field)
 	}
 }
 
 // isTable reports whether the name means a table. orders is also a figure, which a figure's flags select.
 func (q *queryCommand) isTable(name string) bool {
-	if name == "orders" && !slices.ContainsFunc([]string{"value", "time", "sort", "limit"}, q.params.Has) {
+	if name == "orders" && !slices.ContainsFunc([]string{"value", "having", "time", "sort", "limit"}, q.params.Has) {
 		return !q.params.Has("compare") && !q.params.Has("top")
 	}
 	return slices.Contains(queryTables, name)
@@ -350,6 +353,9 @@ func (g grid) writeText(out io.Writer) error {
 // gridCell formats a value of a response by its unit or kind.
 func gridCell(v any, unit string, exponent *int) any {
 	if text, ok := v.(string); ok {
+		if seconds, err := strconv.ParseFloat(text, 64); err == nil && unit == metric.Seconds {
+			return gridCell(seconds, unit, nil)
+		}
 		if minor, err := strconv.ParseInt(text, 10, 64); err == nil && unit == metric.Money && exponent != nil {
 			text = string(event.AppendMajor(nil, minor, *exponent))
 		}
@@ -358,6 +364,9 @@ func gridCell(v any, unit string, exponent *int) any {
 	n, ok := v.(float64)
 	if !ok {
 		return nil
+	}
+	if unit == metric.Money { // a quantile
+		return gridCell(figures.Integer(n), unit, exponent)
 	}
 	readable := strconv.FormatFloat(math.Round(n*1e4)/1e4, 'f', -1, 64)
 	switch isDuration := unit == metric.Seconds || unit == "duration"; {

@@ -112,7 +112,7 @@ func archivedEntry(e *table.Entry, ids serials) *table.Entry {
 	if brand := e.Card.Network(); brand != "" {
 		a.Card = &table.Card{Brand: brand}
 	}
-	if event.Type(e.Type).IsShipment() { // see metric.AllDelivered
+	if event.Type(e.Type).IsShipment() { // see field.AllDelivered
 		a.Topic, a.Offset = ids.of(e.Topic), e.Offset
 	}
 	for _, field := range e.Attributes {

@@ -3,6 +3,7 @@ package orders
 import (
 	"slices"
 
+	"weir/internal/domain/field"
 	"weir/internal/domain/metric"
 	"weir/internal/domain/table"
 	"weir/internal/event"
@@ -166,7 +167,7 @@ func stages(row *table.Order) (set uint32) {
 	if row.DispatchedAtMs != 0 {
 		set |= StageDispatched
 	}
-	if row.DeliveredAtMs != 0 && metric.AllDelivered(row, nil) {
+	if row.DeliveredAtMs != 0 && field.AllDelivered(row, nil) {
 		set |= StageDelivered
 	}
 	return set

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"weir/internal/domain/field"
 	"weir/internal/domain/metric"
 	"weir/internal/event"
 )
@@ -56,7 +57,7 @@ func TestDeletionMatchesTheOracleInAnyOrder(t *testing.T) {
 		if isDeleted {
 			deleted++
 		}
-		if isDeleted && (b.row.Stages != 0 || b.row.SoldAtMs() != 0 || metric.StatusOf(&b.row) != "deleted") {
+		if isDeleted && (b.row.Stages != 0 || b.row.SoldAtMs() != 0 || field.StatusOf(&b.row) != "deleted") {
 			t.Fatalf("seed %d: the deleted order is %v", seed, &b.row)
 		}
 	}

@@ -32,7 +32,7 @@
 //	retract_provisional.go    Imported events and summaries, which count until a better report arrives.
 //	retract_inferred.go       Events that a custom status stood for.
 //	retract_attempts.go       Payment attempts that are implied by their outcome.
-//	retract_lines.go          Parcels and refunds whose lines have changed.
+//	retract_changed.go          Parcels and refunds whose lines have changed.
 //	count.go               4. Passes new and retracted events to metrics, also those without an order.
 //	count_waiting.go          Payments and shipments whose order hasn't arrived.
 //	count_rules.go            Passes them to rules, and judges the order. Timer does that again later.

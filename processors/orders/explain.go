@@ -3,6 +3,7 @@ package orders
 import (
 	"slices"
 
+	"weir/internal/domain/field"
 	"weir/internal/domain/metric"
 	"weir/internal/domain/table"
 	"weir/internal/event"
@@ -44,7 +45,7 @@ func reachedBy(o *table.Order, stage string) *table.Entry {
 	case stageNames[StageDispatched]:
 		kind, atMs = event.ShipmentDispatched, o.DispatchedAtMs
 	case stageNames[StageDelivered]:
-		kind, atMs = event.ShipmentDelivered, metric.DeliveredAt(o)
+		kind, atMs = event.ShipmentDelivered, field.DeliveredAt(o)
 	}
 
 	for _, e := range slices.Backward(o.Entries) {

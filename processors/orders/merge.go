@@ -21,7 +21,7 @@ func merge(row *table.Order, c *change, in *Input, out *Output) bool {
 		c.order, out.Reused = begin(row, ev), true
 	}
 	in.reused = len(row.Earlier) > 0
-	noteLines(row, in, out)
+	noteChanging(row, in, out)
 	strips := c.erases && c.order.HasAttributes()
 	if strips {
 		takeBackAll(c.order, out)

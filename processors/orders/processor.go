@@ -247,6 +247,7 @@ func (g *processor) apply(p logic.Input, r *logic.Record, s *shard) error {
 	*in = Input{Event: in.Event, Record: placeOf(r, p.Number()), Watermark: p.Watermark(), Expired: g.expire(p),
 		Rules: g.ruleSet(), Silent: quiet, imports: s.imports.row, isPlaced: r.Placed}
 	in.Attributes, in.Covered = s.readsAttributes(in.Rules), s.counting.set.Covered()
+	in.Changing = s.counting.set.Changing()
 	if in.wasErased, err = wasErased(p, ev); err != nil {
 		return err
 	}

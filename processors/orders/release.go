@@ -62,7 +62,7 @@ func stepRelease(row *table.Order, in *Input, out *Output) {
 	for _, o := range orders {
 		out.noteFindings(o, in)
 	}
-	noteLines(row, in, out)
+	noteChanging(row, in, out)
 	for _, e := range leaving(row, in.Event) {
 		e.Moved = true
 	}
@@ -117,6 +117,7 @@ func (g *processor) applyRelease(p logic.Input, r *logic.Record, s *shard, in *I
 	*in = Input{Event: in.Event, Record: placeOf(r, p.Number()), Watermark: p.Watermark(), Rules: g.ruleSet(),
 		Silent: silent(p), imports: s.imports.row}
 	in.Attributes, in.Covered = s.readsAttributes(in.Rules), s.counting.set.Covered()
+	in.Changing = s.counting.set.Changing()
 	s.out.Reset()
 	if err := g.safely(r, func() { Step(&g.Settings, row, in, &s.out) }); err != nil {
 		p.Refuse(err)

@@ -26,6 +26,7 @@ func retractOutdated(o *table.Order, c *change, in *Input, out *Output) {
 	recompute(o)
 	markPartial(o, out)
 	retractMovedLines(o, in, out)
+	retractChanged(o, in, out)
 }
 
 // dropPayers removes the customer and email of payments once the order has its own, which then take precedence.
@@ -149,6 +150,11 @@ func takeBackAll(row *table.Order, out *Output) {
 	for _, e := range row.Entries {
 		retract(row, e, out)
 	}
+	retractStages(row, out)
+}
+
+// retractStages takes the order out of the funnel, so that its stages are counted again.
+func retractStages(row *table.Order, out *Output) {
 	if row.Stages != 0 {
 		changeStages(out.snapshot(row), 0, out)
 		row.Stages = 0

@@ -93,6 +93,7 @@ type Input struct {
 
 	Attributes bool         // metrics or rules read the shop's own fields
 	Covered    []event.Type // of the events whose lines metrics read
+	Changing   metric.Changing
 
 	reused        bool           // several orders have the id
 	judgesImports bool           // see Settings

@@ -7,6 +7,7 @@
 //
 //	schema.go  tables and columns
 //	columns.go what each column means, and where its value comes from; own.go: the shop's own fields
+//	fields.go  the columns that come from the table of fields
 //	order.go   an order's rows; sales.go: its gross, net and total sales
 //	bookings.go when an order counts as a sale, and with how much
 //	states.go  failed tries, and outstanding orders

@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"weir/internal/domain/field"
 	"weir/internal/domain/metric"
 	"weir/internal/domain/table"
 	"weir/internal/event"
@@ -50,13 +51,13 @@ type row struct {
 	excess   int64  // the part of a capture that is beyond the total
 	booked   string // the type of a booking's row
 
-	key                    Key
-	isPlaced               bool
-	items                  []*table.Item           // none if the order is deleted
-	has                    [math.MaxUint8 + 1]bool // by event type
-	method, brand, carrier string
-	units, disputed        int64
-	deliveredAt            int64
+	key             Key
+	isPlaced        bool
+	items           []*table.Item // none if the order is deleted
+	payment         field.Payment
+	carrier         string
+	units, disputed int64
+	deliveredAt     int64
 	ledger
 	itemRows []itemRow
 	latest   []latestRows // for each of the ledger's lines
@@ -118,45 +119,23 @@ func (s *Schema) add(f *Fact, t Table, r *row) {
 	f.Rows[t] = append(f.Rows[t], cells)
 }
 
-// summarize works out what an order's events and items add up to. The order's method and brand are those of its
-// largest capture or, until there is one, of its latest payment.
+// summarize works out what an order's events and items add up to.
 func (r *row) summarize(id string, o *table.Order) {
-	*r = row{Facts: metric.Facts{Order: o}, key: KeyOf(id, o), deliveredAt: metric.DeliveredAt(o), ledger: r.ledger,
+	*r = row{Facts: metric.Facts{Order: o}, key: KeyOf(id, o), deliveredAt: field.DeliveredAt(o), ledger: r.ledger,
 		itemRows: r.itemRows[:0], latest: r.latest[:0], shipping: r.shipping[:0]}
 	r.replay(o)
 	if r.isPlaced = o.IsPlaced(); r.isPlaced || !o.Created {
 		r.items = o.Items
 	}
-	var largest *table.Entry
+	r.payment, r.carrier = field.PaymentOf(o), field.CarrierOf(o)
 	for _, e := range o.Entries {
-		if e.Undone {
-			continue
-		}
-		t := event.Type(e.Type)
-		r.has[t] = true
-		switch {
-		case t.IsShipment():
-			r.carrier = cmp.Or(r.carrier, e.Source)
-		case t == event.PaymentDisputed && e.Currency == o.Currency:
+		if !e.Undone && event.Type(e.Type) == event.PaymentDisputed && e.Currency == o.Currency {
 			r.disputed += e.AmountMinor
-		case t == event.PaymentCaptured && (largest == nil || e.AmountMinor > largest.AmountMinor):
-			largest = e
-			r.paidBy(e)
-		case t.IsPayment() && !e.FollowsPayment() && largest == nil:
-			r.paidBy(e)
 		}
 	}
 	for _, item := range o.OrderedItems() {
 		r.units += item.Quantity
 	}
-}
-
-// paidBy takes the order's method and brand from a payment. A card that was tried with another method is forgotten.
-func (r *row) paidBy(e *table.Entry) {
-	if e.Source != "" && e.Source != r.method {
-		r.method, r.brand = e.Source, ""
-	}
-	r.brand = cmp.Or(r.Order.BrandOf(e), r.brand)
 }
 
 // own returns a sum in the order's currency, which is unknown if the order has none.
@@ -176,7 +155,7 @@ func (r *row) eventType() string {
 func (r *row) mainCategory() string {
 	category, largest := "", int64(math.MinInt64)
 	for _, item := range r.Order.Items {
-		if amount, _ := metric.ItemAmount(item); item.Category != "" && amount > largest {
+		if amount, _ := field.ItemAmount(item); item.Category != "" && amount > largest {
 			category, largest = item.Category, amount
 		}
 	}

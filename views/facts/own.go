@@ -5,13 +5,13 @@ import (
 	"slices"
 	"strconv"
 
-	"weir/internal/domain/metric"
+	"weir/internal/domain/expr"
 	"weir/internal/domain/rule"
 	"weir/internal/event"
 )
 
 // ownDecimals is the precision of custom numbers.
-const ownDecimals = 4
+const ownDecimals = expr.Decimals
 
 // computed lists the fields that queries work out themselves.
 var computed = []string{"hour_of_day", "weekday", "month", "customer_type", "first_order_month",
@@ -23,8 +23,8 @@ func ColumnOf(field string) string {
 	if event.AttributeOf(field) == nil {
 		return field
 	}
-	l := labels(metric.Fields())
-	builtIn := slices.Concat(l.ofOrder(), states(), l.ofTable(Orders), l.ofTable(Items), l.ofTable(Events))
+	l := newFieldTable()
+	builtIn := slices.Concat(l.ofOrder(), l.states(), l.ofTable(Orders), l.ofTable(Items), l.ofTable(Events))
 	isSame := func(d definition) bool { return d.Name == field }
 	if slices.Contains(computed, field) || slices.ContainsFunc(builtIn, isSame) {
 		for event.AttributeOf(field) != nil {

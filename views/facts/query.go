@@ -1,6 +1,11 @@
 package facts
 
-import "time"
+import (
+	"time"
+
+	"weir/internal/domain/expr"
+	"weir/internal/domain/field"
+)
 
 // Operator is the comparison in a Condition.
 type Operator string
@@ -14,6 +19,8 @@ const (
 	Greater  Operator = ">"
 	AtLeast  Operator = ">="
 	Contains Operator = "~"
+	// Holds makes the Field an expression that must be true. The only value is then "true".
+	Holds Operator = "holds"
 )
 
 // Condition selects rows. Its values are written as a Group's labels are: money in major units, durations in seconds,
@@ -22,6 +29,21 @@ type Condition struct {
 	Field    string
 	Operator Operator
 	Values   []string
+}
+
+// FieldsIn returns the fields that a query reads for entries of By, or the Field of conditions or aggregates. Each may
+// be an expression, which can also name a column as metrics do.
+func FieldsIn(texts ...string) (names []string) {
+	for _, text := range texts {
+		_, source := expr.CutName(text)
+		for _, name := range expr.Names(source) {
+			names = append(names, name)
+			if column := field.ColumnFor(name, ^field.Tables(0)); column != "" && column != name && !expr.IsName(source) {
+				names = append(names, column)
+			}
+		}
+	}
+	return names
 }
 
 // Function combines a field's known values over the rows of a group.
@@ -53,10 +75,12 @@ type Aggregate struct {
 type Value struct {
 	Name string
 	Aggregate
-	Under *Aggregate
+	Under    *Aggregate
+	IsHidden bool // only Having needs it, so the caller shouldn't show it
 }
 
-// Query filters, groups and sorts the rows of one table.
+// Query filters, groups and sorts the rows of one table. Wherever it names a field, apart from Time, it can have an
+// expression instead. One in By can have a name, as in large=total > 100.
 type Query struct {
 	Table   Table
 	Time    string // the column that Period and Window apply to; empty for the table's default
@@ -66,6 +90,7 @@ type Query struct {
 	Where   []Condition
 	By      []string
 	Values  []Value
+	Having  string   // a condition on the names of Values, which selects groups before they are sorted and limited
 	Sort    []string // fields of By or names of Values; a leading minus sorts in descending order
 	Limit   int      // 0 returns all groups, as far as the budget allows
 	Convert bool     // money is converted to the base currency; otherwise it is grouped by currency

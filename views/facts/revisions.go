@@ -5,7 +5,7 @@ import (
 	"math"
 	"slices"
 
-	"weir/internal/domain/metric"
+	"weir/internal/domain/field"
 	"weir/internal/domain/table"
 	"weir/internal/event"
 )
@@ -187,7 +187,7 @@ func listed(item *table.Item) worth {
 	if item == nil {
 		return worth{}
 	}
-	amount, _ := metric.ItemAmount(item)
+	amount, _ := field.ItemAmount(item)
 	if amount <= 0 {
 		return worth{units: item.Quantity, net: amount}
 	}

@@ -5,7 +5,6 @@ import (
 	"math"
 	"slices"
 
-	"weir/internal/domain/metric"
 	"weir/internal/domain/table"
 	"weir/internal/event"
 )
@@ -19,8 +18,9 @@ type shipping struct {
 }
 
 // shippingColumns returns the columns in which a line differs from its order, because it may leave in its own parcel.
-func (l labels) shippingColumns() []definition {
-	carrier := l.column(metric.OfEvent, "carrier", "Carrier of the line's first parcel")
+func (l fieldTable) shippingColumns() []definition {
+	carrier := l.column(Events, "carrier")
+	carrier.Help, carrier.Details = "Carrier of the line's first parcel", ""
 	if carrier.read != nil {
 		carrier.read = func(r *row) Cell { return Cell{Text: r.line.carrier} }
 	}

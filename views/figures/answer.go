@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"weir/internal/domain/expr"
 	"weir/internal/domain/metric"
 	"weir/internal/domain/window"
 	"weir/internal/lib/zones"
@@ -68,7 +69,7 @@ type question struct {
 	windows         windows       // nil for the whole range, and for windows that overlap
 	stored          metric.Window // the metric's window of that name, if it has one
 	zone            *time.Location
-	by              []string
+	by, names       []string // fields or expressions, and their labels in the answer
 	period          facts.Period
 	moves           bool  // the period's start is relative
 	newest          int64 // how far the data reaches
@@ -77,9 +78,33 @@ type question struct {
 
 func (q *question) time(at int64) time.Time { return time.UnixMilli(at).In(q.zone) }
 
-// Names returns the names in a parameter that can be repeated or comma-separated, without duplicates.
-func Names(lists []string) []string {
-	return addOnce(nil, strings.FieldsFunc(strings.Join(lists, ","), func(r rune) bool { return r == ',' || r == ' ' })...)
+// Names returns the names or expressions in a parameter that can be repeated or comma-separated, without duplicates.
+// Spaces also separate names.
+func Names(lists []string) (names []string) {
+	isExpression := func(word string) bool { return !expr.IsName(strings.TrimPrefix(word, "-")) }
+	for _, list := range lists {
+		for _, entry := range expr.Split(list, ",") {
+			words := strings.Fields(entry)
+			if len(words) > 1 && (slices.ContainsFunc(words, isExpression) || expr.CheckSyntax(entry) == nil) {
+				words = []string{strings.TrimSpace(entry)}
+			}
+			names = addOnce(names, words...)
+		}
+	}
+	return names
+}
+
+// LabelNames returns what a result calls the entries of by. An expression can have a name, as in large=total > 100.
+func LabelNames(by []string) ([]string, error) {
+	names := make([]string, len(by))
+	for i, entry := range by {
+		name, source := expr.CutName(entry)
+		if slices.Contains(names[:i], name) || name != source && (name == facts.Currency || name == stageLabel) {
+			return nil, invalid("by", "the name %.64q is taken; choose another", name)
+		}
+		names[i] = name
+	}
+	return names, nil
 }
 
 func (s Sources) parse(req Request) (*question, error) {
@@ -95,6 +120,12 @@ func (s Sources) parse(req Request) (*question, error) {
 		q.stored, _ = query.StoredWindow(q.metric, q.window)
 	}
 	var err error
+	if q.names, err = LabelNames(q.by); err != nil {
+		return nil, err
+	}
+	for i, entry := range q.by {
+		_, q.by[i] = expr.CutName(entry)
+	}
 	if q.zone, err = zones.Parse(get("tz")); err != nil {
 		return nil, invalid("tz", "%s", err)
 	}
@@ -200,10 +231,31 @@ func (q *question) answer(ctx context.Context) (*query.Answer, error) {
 // has no source parameter, it returns the stream's error, because that one lists the metric's own labels and windows.
 func (q *question) insteadOf(ctx context.Context, refusal error) (*query.Answer, error) {
 	a, err := q.fromFacts(ctx)
-	if _, isRefused := query.IsParam(err); isRefused && q.Source == "" {
+	if _, isRefused := query.IsParam(err); isRefused && q.Source == "" && !q.hasExpressions() {
 		return nil, refusal
 	}
 	return a, err
+}
+
+func (q *question) hasExpressions() bool {
+	return slices.ContainsFunc(q.by, func(entry string) bool { return !expr.IsName(entry) }) ||
+		slices.ContainsFunc(q.Where, func(c facts.Condition) bool { return c.Operator == facts.Holds })
+}
+
+// nameLabels gives the labels in an answer from the facts the names that the question has for them.
+func (q *question) nameLabels(a *query.Answer) {
+	for n, s := range a.Series {
+		named := make(map[string]string, len(s.Labels))
+		for name, value := range s.Labels {
+			if !slices.Contains(q.by, name) {
+				named[name] = value
+			}
+		}
+		for i, entry := range q.by {
+			named[q.names[i]] = s.Labels[entry]
+		}
+		a.Series[n].Labels = named
+	}
 }
 
 // addMissingCurrencies gives a converted total the own totals of the currencies that it leaves out.
@@ -275,5 +327,8 @@ func (q *question) fromFacts(ctx context.Context) (*query.Answer, error) {
 		return nil, err
 	}
 	a.Warnings, a.Notes = addOnce(a.Warnings, r.Warnings...), r.Weighed
+	if !slices.Equal(q.by, q.names) {
+		q.nameLabels(a)
+	}
 	return a, q.nameProducts(ctx, r, a, facts.Period{From: q.since(a), To: q.period.To})
 }

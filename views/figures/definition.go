@@ -45,10 +45,14 @@ func (f Figure) Adds() bool {
 	return !slices.ContainsFunc(f.Terms(), func(t Term) bool { return !t.adds() })
 }
 
-// IsPersonal reports whether a field identifies a person.
-func IsPersonal(schema *facts.Schema, field string) bool {
-	return slices.ContainsFunc(facts.Tables[:], func(t facts.Table) bool {
-		i := schema.Index(t, field)
-		return i >= 0 && schema.Columns[t][i].Personal
-	})
+// IsPersonal reports whether a field identifies a person, or an expression reads one that does.
+func IsPersonal(schema *facts.Schema, text string) bool {
+	for _, name := range facts.FieldsIn(text) {
+		for _, t := range facts.Tables {
+			if i := schema.Index(t, name); i >= 0 && schema.Columns[t][i].Personal {
+				return true
+			}
+		}
+	}
+	return false
 }

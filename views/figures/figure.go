@@ -19,6 +19,9 @@ type Figure struct {
 	Unit        string
 	Of          string // the field whose values a top list ranks
 	Over, Under []Term
+
+	Decimals int      // that a sum has, in its unit
+	Quantile *float64 // the one that is its value, unless that is the median
 	// IsStock is set for a backlog. Its orders of any date matter, and the facts only know it as it is now.
 	IsStock bool
 
@@ -109,9 +112,10 @@ func (f Figure) Fields(schema *facts.Schema) (names []string) {
 // productFields are the labels that only items have.
 var productFields = []string{"product", "product_id", "seller_id", facts.BaseProduct}
 
-// about returns the figure that answers a question with the given field.
+// about returns the figure that answers a question with the given field or expression.
 func (f Figure) about(field string) Figure {
-	if f.perItem == nil || !slices.Contains(productFields, field) || !facts.IsBuiltIn(field) {
+	isOfProducts := func(name string) bool { return slices.Contains(productFields, name) && facts.IsBuiltIn(name) }
+	if f.perItem == nil || !slices.ContainsFunc(facts.FieldsIn(field), isOfProducts) {
 		return f
 	}
 	f.Over, f.Under, f.perItem = f.perItem.Over, f.perItem.Under, nil

@@ -169,12 +169,13 @@ func (r *Reader) checkArchived(q facts.Query) {
 // wordsOf returns the fields that a query uses, and the types of events that it selects.
 func wordsOf(q facts.Query) []string {
 	aggregates, conditions := Parts(q)
-	words := slices.Clone(q.By)
+	words := facts.FieldsIn(q.By...)
 	for _, a := range aggregates {
-		words = append(words, a.Field)
+		words = append(words, facts.FieldsIn(a.Field)...)
 	}
 	for _, c := range conditions {
-		if words = append(words, c.Field); c.Field == "type" {
+		words = append(words, facts.FieldsIn(c.Field)...)
+		if c.Field == "type" {
 			words = append(words, c.Values...)
 		}
 	}

@@ -48,11 +48,17 @@ func (r *Reader) ordersOfItems(q facts.Query) facts.Query {
 
 	schema := r.Source.Schema()
 	for _, c := range q.Where {
-		i := schema.Index(facts.Items, c.Field)
-		isOfItem := i >= 0 && !schema.IsRepeated(facts.Items, i)
-		if !isOfItem && scan.HasField(schema, facts.Orders, c.Field) {
+		if !isOfItems(schema, c) && scan.KindOf(schema, facts.Orders, c.Field) != "" {
 			orders.Where = append(orders.Where, c)
 		}
 	}
 	return orders
+}
+
+// isOfItems reports whether a condition reads a column that items don't just repeat from their order.
+func isOfItems(schema *facts.Schema, c facts.Condition) bool {
+	return slices.ContainsFunc(facts.FieldsIn(c.Field), func(name string) bool {
+		i := schema.Index(facts.Items, name)
+		return i >= 0 && !schema.IsRepeated(facts.Items, i)
+	})
 }

@@ -1,7 +1,6 @@
 package figures
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"regexp"
@@ -9,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 
+	"weir/internal/domain/expr"
+	"weir/internal/domain/field"
 	"weir/internal/domain/metric"
 	"weir/internal/domain/window"
 	"weir/views/facts"
@@ -27,7 +28,7 @@ func Live(set *metric.Set, name string, by []string, where []facts.Condition) ([
 	l := live{set: set, by: by, where: where}
 	title := titleOf(name, by, where)
 	add := l.addMetric
-	if m.Derived != nil {
+	if m.Rows() == nil {
 		add = l.addRatio
 	}
 	if err := add(title, m); err != nil {
@@ -60,10 +61,15 @@ func titleOf(name string, by []string, where []facts.Condition) string {
 		if c.Operator == facts.IsNot {
 			words = append(words, "not")
 		}
-		words = append(words, c.Values...)
+		if c.Operator == facts.Holds {
+			words = append(words, c.Field)
+		} else {
+			words = append(words, c.Values...)
+		}
 	}
 	if len(by) > 0 {
-		words = append(append(words, "by"), by...)
+		names, _ := LabelNames(by)
+		words = append(append(words, "by"), names...)
 	}
 	title := notInNames.ReplaceAllString(strings.ToLower(strings.Join(words, " ")), "_")
 	return strings.TrimRight(title[:min(len(title), 54)], "_")
@@ -81,17 +87,27 @@ func (l *live) add(title string, d metric.Definition) {
 
 func (l *live) addMetric(title string, m *metric.Metric) (err error) {
 	on, each, _ := strings.Cut(m.On, ", each ")
-	a, _ := aggregateOf(m, on)
-	d := metric.Definition{Help: m.Help, Unit: m.Unit, On: on, Each: each, Value: valueOf(m, a.Field, each != ""),
-		Labels: l.by, Grace: window.FormatSpan(m.Grace), MaxSeries: m.MaxSeries}
-	if m.Unit == metric.Money {
-		d.Labels = addOnce(d.Labels, facts.Currency)
-	}
+	d := metric.Definition{Help: m.Help, Unit: m.Unit, On: on, Each: each, Value: m.Written,
+		Grace: window.FormatSpan(m.Grace), MaxSeries: m.MaxSeries}
 	for _, w := range m.Windows {
 		d.Windows = append(d.Windows, metric.WindowDefinition{Every: w.Name, Keep: window.FormatSpan(w.Retention)})
 	}
-	own := slices.DeleteFunc(a.Where, func(c facts.Condition) bool { return c.Operator == hasQuantity.Operator })
-	d.Where, err = conditionOf(append(own, l.where...)...)
+
+	for _, entry := range l.by {
+		name, source := expr.CutName(entry)
+		if !expr.IsName(entry) {
+			if source, err = fieldsOf(source, tableOf(m)); err != nil {
+				return err
+			}
+			entry = name + "=" + source
+		}
+		d.Labels = append(d.Labels, entry)
+	}
+	if m.Unit == metric.Money {
+		d.Labels = addOnce(d.Labels, facts.Currency)
+	}
+
+	d.Where, err = l.conditionOf(m)
 	l.add(title, d)
 	return err
 }
@@ -131,36 +147,83 @@ func (l *live) addRatio(title string, m *metric.Metric) error {
 	return nil
 }
 
-// valueOf returns a metric's value as its definition writes it, given the column that it reads.
-func valueOf(m *metric.Metric, column string, perItem bool) string {
-	switch {
-	case m.Kind == metric.Distinct:
-		return "distinct(" + m.Of + ")"
-	case m.Kind == metric.Top:
-		return "top(" + m.Of + " by " + cmp.Or(column, "count") + ")"
-	case column == "amount" && perItem:
-		return "sum(price*quantity)"
+// conditionOf returns a metric's own condition together with the question's.
+func (l *live) conditionOf(m *metric.Metric) (string, error) {
+	var parts []string
+	tests, rest := m.Where()
+	for _, t := range tests {
+		parts = append(parts, equality(t.Name, t.Values, t.Negate))
 	}
-	return map[string]string{"": "count", "since_created": "quantiles(seconds since created)", "amount": "sum(amount)",
-		"created_total": "sum(total)", "margin": "sum((price-cost)*quantity)", "quantity": "sum(quantity)"}[column]
+	for _, e := range rest {
+		parts = append(parts, "("+e.String()+")")
+	}
+
+	for _, c := range l.where {
+		source := c.Field
+		switch c.Operator {
+		case facts.Is, facts.IsNot:
+			source = equality(c.Field, c.Values, c.Operator == facts.IsNot)
+			if f := fieldOf(c.Field, tableOf(m).Bit()); f == nil || f.Name == c.Field {
+				parts = append(parts, source)
+				continue
+			}
+		case facts.Contains:
+			return "", fmt.Errorf("a windowed metric can't search text; select values of %s instead", c.Field)
+		case facts.Less, facts.AtMost, facts.Greater, facts.AtLeast:
+			source = c.Field + " " + string(c.Operator) + " " + c.Values[0]
+		}
+		part, err := fieldsOf(source, tableOf(m))
+		if err != nil {
+			return "", err
+		}
+		parts = append(parts, "("+part+")")
+	}
+	return strings.Join(parts, " and "), nil
 }
 
-// conditionOf returns conditions as a definition writes them.
-func conditionOf(where ...facts.Condition) (string, error) {
-	if len(where) == 0 {
-		return "", nil
+// equality writes the test that a field has one of some values, or none of them.
+func equality(name string, values []string, negate bool) string {
+	f := fieldOf(name, ^field.Tables(0))
+	quoted := make([]string, len(values))
+	for i, value := range values {
+		switch {
+		case f != nil && f.Type != expr.Text && value != metric.None:
+			quoted[i] = value
+		case value == metric.None:
+			quoted[i] = `""`
+		default:
+			quoted[i] = strconv.Quote(value)
+		}
 	}
-	c := where[0]
-	values := `"` + strings.Join(c.Values, `", "`) + `"`
-	switch {
-	case len(where) > 1:
-		return "", fmt.Errorf("a windowed metric can have only one filter; split by %s instead", where[1].Field)
-	case c.Operator == facts.Is && len(c.Values) == 1:
-		return c.Field + " == " + values, nil
-	case c.Operator == facts.Is:
-		return c.Field + " in (" + values + ")", nil
-	case c.Operator == facts.IsNot && len(c.Values) == 1:
-		return c.Field + " != " + values, nil
+
+	if len(values) == 1 {
+		return name + map[bool]string{false: " == ", true: " != "}[negate] + quoted[0]
 	}
-	return "", fmt.Errorf("a windowed metric can only select values or exclude one; change the filter on %s", c.Field)
+	return name + map[bool]string{false: " in [", true: " not in ["}[negate] + strings.Join(quoted, ", ") + "]"
+}
+
+// fieldsOf is the inverse of columnsOf: it writes an expression on a table with the fields of metrics.
+func fieldsOf(source string, t facts.Table) (string, error) {
+	checker := expr.Checker[*field.Field]{Bind: func(e *metric.Expression) error {
+		if e.Binding = fieldOf(e.Str, t.Bit()); e.Binding == nil {
+			return expr.Errorf(e.At, "only the facts have %s", e.Str)
+		}
+		e.Type = e.Binding.Type
+		return nil
+	}}
+	e, err := checker.Parse(source)
+	if err != nil {
+		return "", fmt.Errorf("a windowed metric can't count this: %w", err)
+	}
+	return e.Format(func(e *metric.Expression) string { return e.Binding.Name }), nil
+}
+
+// fieldOf returns the field of metrics that a column of some tables has, or nil.
+func fieldOf(column string, in field.Tables) *field.Field {
+	for _, f := range field.All(field.Metrics) {
+		if f.Column.Name == column && f.Column.In&in != 0 {
+			return f
+		}
+	}
+	return nil
 }

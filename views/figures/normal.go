@@ -38,7 +38,7 @@ func (f Figure) LaterField(set *metric.Set, where []facts.Condition, by ...strin
 		isParcel := slices.ContainsFunc(t.Where, func(c facts.Condition) bool {
 			return c.Field == "type" && strings.HasPrefix(c.Values[0], "shipment.")
 		})
-		for _, field := range fields {
+		for _, field := range facts.FieldsIn(fields...) {
 			isKnown := field == "sold" && t.Time != facts.CreatedAt || field == "carrier" && isParcel
 			if !isKnown && slices.Contains(laterFields, field) {
 				return field

@@ -72,12 +72,7 @@ func (r *Reader) Check(ctx context.Context, q facts.Query) error {
 	return r.checkGaps(ctx, q)
 }
 
-func usesStatuses(q facts.Query) bool {
-	const field = "risk_status"
-	_, conditions := Parts(q)
-	return slices.Contains(q.By, field) ||
-		slices.ContainsFunc(conditions, func(c facts.Condition) bool { return c.Field == field })
-}
+func usesStatuses(q facts.Query) bool { return slices.Contains(wordsOf(q), "risk_status") }
 
 // Warn adds a warning, unless the reader already has it.
 func (r *Reader) Warn(format string, args ...any) {

@@ -10,6 +10,7 @@ import (
 	"weir/internal/domain/metric"
 	"weir/internal/event"
 	"weir/views/facts"
+	"weir/views/facts/scan"
 	"weir/views/query"
 )
 
@@ -74,7 +75,8 @@ func (q *question) count(ctx context.Context, reader *Reader, part part) (*readi
 		}
 	}
 	var err error
-	def := &metric.Metric{Name: q.Name, Kind: r.figure.Kind, Labels: []string{"country"}} // the example in errors
+	def := &metric.Metric{Name: q.Name, Kind: r.figure.Kind, Unit: r.figure.Unit, Quantile: r.figure.Quantile,
+		Labels: []string{"country"}} // the example in errors
 	if r.shape, err = query.ParseShape(def, r.query.By, q.Params); err != nil {
 		return nil, err
 	}
@@ -89,16 +91,15 @@ func (q *question) count(ctx context.Context, reader *Reader, part part) (*readi
 	return r, err
 }
 
-// HasMoney reports whether the figure adds up money, and so depends on the currency.
+// HasMoney reports whether the figure is computed from money, and so depends on the currency.
 func (f Figure) HasMoney(schema *facts.Schema) bool {
 	return slices.ContainsFunc(f.Terms(), func(t Term) bool {
-		return t.Function == facts.Sum && isMoney(schema, t.Table, t.Field)
+		return (t.Function == facts.Sum || t.Function == facts.Quantile) && isMoney(schema, t.Table, t.Field)
 	})
 }
 
 func isMoney(schema *facts.Schema, t facts.Table, field string) bool {
-	i := schema.Index(t, field)
-	return i >= 0 && schema.Columns[t][i].Kind == facts.Money
+	return scan.KindOf(schema, t, field) == facts.Money
 }
 
 // queryOf returns the query for a term. It doesn't group by labels that are the same for all its rows.

@@ -87,7 +87,11 @@ func (f Figure) point(tallies []tally, shape *query.Query) (p query.Point) {
 	switch {
 	case math.IsNaN(value) || math.IsInf(value, 0):
 	case f.Kind == metric.Quantiles:
-		setQuantiles(&p, shape.Quantiles, tallies[0].more)
+		more := tallies[0].more
+		p.Min, p.Max = more[0], more[1]
+		shape.SetQuantiles(&p, slices.Clone(more[2:]))
+	case f.Kind == metric.Sum && f.Decimals > 0:
+		p.Value = metric.FormatDecimal(int64(math.Round(value*math.Pow10(f.Decimals))), f.Decimals)
 	case f.Kind == metric.Sum || f.Unit == metric.Money:
 		p.Value = Integer(value)
 	case f.Kind == metric.Ratio:
@@ -109,15 +113,4 @@ func Integer(v float64) string {
 		return "0" // never -0
 	}
 	return strconv.FormatFloat(v, 'f', 0, 64)
-}
-
-// setQuantiles makes the median the point's value or, if it wasn't requested, the first quantile.
-func setQuantiles(p *query.Point, quantiles, values []float64) {
-	p.Min, p.Max, p.Quantiles = values[0], values[1], map[string]float64{}
-	for i, q := range quantiles {
-		p.Quantiles[strconv.FormatFloat(q, 'g', -1, 64)] = values[2+i]
-		if i == 0 || q == 0.5 {
-			p.Value = values[2+i]
-		}
-	}
 }

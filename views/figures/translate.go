@@ -4,7 +4,9 @@ import (
 	"slices"
 	"strings"
 
+	"weir/internal/domain/field"
 	"weir/internal/domain/metric"
+	"weir/internal/event"
 	"weir/views/facts"
 )
 
@@ -13,7 +15,7 @@ var stages = []string{"created", "paid", "dispatched", "delivered"}
 
 // translate returns the figure that counts the same as a streaming metric, or false if facts can't express it.
 func translate(m *metric.Metric) (Figure, bool) {
-	f := Figure{Name: m.Name, Help: m.Help, Kind: m.Kind, Unit: m.Unit}
+	f := Figure{Name: m.Name, Help: m.Help, Kind: m.Kind, Unit: m.Unit, Decimals: m.Decimals, Quantile: m.Quantile}
 	if m.Derived != nil {
 		if m.Name == refundRate {
 			f.perItem = &productRefundRate
@@ -22,7 +24,8 @@ func translate(m *metric.Metric) (Figure, bool) {
 		return f, f.Over != nil && f.Under != nil
 	}
 	if m.Kind == metric.Top {
-		f.Of = m.Of
+		_, entry := m.Arguments()
+		f.Of, _ = columnsOf(entry, tableOf(m))
 	}
 	f.Over = termsOf(m)
 	return f, f.Over != nil
@@ -52,15 +55,15 @@ func termsOfParts(parts []metric.Part) (all []Term) {
 }
 
 // termsOf returns the terms of a stored metric. It returns nil for what the tables don't have: sessions, events
-// without an order, sellers, and an order's items or total at the time of a later event.
+// without an order, sellers, computed labels, and fields without a column, such as the items of a later event.
 func termsOf(m *metric.Metric) (terms []Term) {
 	if !m.CountsRows() {
 		return nil
 	}
 	on, each, _ := strings.Cut(m.On, ", each ")
-	a, ok := aggregateOf(m, on)
+	a, ok := aggregateOf(m)
 	switch {
-	case !ok || usesRenamed(m, a):
+	case !ok || m.HasComputedLabels() || m.IsInBase() || slices.ContainsFunc(m.Labels, isRenamed):
 	case on == "funnel":
 		for _, stage := range stages {
 			terms = append(terms, term(facts.Orders, facts.Count, "", flag("created"), flag(stage))...)
@@ -82,53 +85,83 @@ func termsOf(m *metric.Metric) (terms []Term) {
 	return filter(terms, a.Where...)
 }
 
-// usesRenamed reports whether a metric uses a custom field whose name means something else in the tables.
-func usesRenamed(m *metric.Metric, a facts.Aggregate) bool {
-	fields := append(slices.Clone(m.Labels), m.Of)
-	for _, c := range a.Where {
-		fields = append(fields, c.Field)
+// isRenamed reports whether a custom field's name means something else in the tables.
+func isRenamed(name string) bool { return facts.ColumnOf(name) != name }
+
+// tableOf returns the table that has what a metric counts, if any does.
+func tableOf(m *metric.Metric) facts.Table {
+	switch m.On {
+	case "funnel", "order.created":
+		return facts.Orders
+	case "order.created, each item":
+		return facts.Items
 	}
-	return slices.ContainsFunc(fields, func(name string) bool { return facts.ColumnOf(name) != name })
+	return facts.Events
 }
 
-// aggregateOf returns a metric's value and condition. The metric's tests reveal which number it reads, because each
-// number has a property that says whether it is known.
-func aggregateOf(m *metric.Metric, on string) (a facts.Aggregate, ok bool) {
-	var needs []string
-	for _, t := range m.Tests(nil) {
-		switch {
-		case t.Name == "base_total":
+// aggregateOf returns a metric's value and condition on the columns of its table, or false if that lacks one.
+func aggregateOf(m *metric.Metric) (a facts.Aggregate, ok bool) {
+	table := tableOf(m)
+	tests, rest := m.Where()
+	for _, t := range tests {
+		if !hasLabel(table, t.Name) {
 			return a, false
-		case strings.HasPrefix(t.Name, "?"):
-			needs = append(needs, t.Name)
-		case t.Negate && m.Kind == metric.Distinct && t.Name == m.Of && slices.Equal(t.Values, known(m.Of).Values):
-		case t.Negate:
-			a.Where = append(a.Where, facts.Condition{Field: t.Name, Operator: facts.IsNot, Values: t.Values})
-		default:
-			a.Where = append(a.Where, is(t.Name, t.Values...))
+		}
+		a.Where = append(a.Where, is(t.Name, t.Values...))
+		if t.Negate {
+			a.Where[len(a.Where)-1].Operator = facts.IsNot
 		}
 	}
-	a.Function, ok = facts.Sum, true
+	for _, e := range rest {
+		condition, ok := columnsOf(e, table)
+		if !ok {
+			return a, false
+		}
+		a.Where = append(a.Where, facts.Condition{Field: condition, Operator: facts.Holds, Values: []string{"true"}})
+	}
+
+	number, entry := m.Arguments()
+	a.Field, ok = columnsOf(number, table)
+	of, hasEntry := columnsOf(entry, table)
 	switch {
 	case m.Kind == metric.Distinct:
-		a.Function, a.Field = facts.Distinct, m.Of
+		a.Function, a.Field = facts.Distinct, of
 	case m.Kind == metric.Quantiles:
-		a.Function, a.Field, a.Quantile, ok = facts.Quantile, "since_created", 0.5, on != "order.created"
-	case slices.Contains(needs, "?quantity"):
-		a.Field, a.Where = "quantity", append(a.Where, hasQuantity)
-	case m.Kind != metric.Sum:
+		a.Function, a.Quantile = facts.Quantile, m.MainQuantile()
+	case number == nil:
 		a.Function = facts.Count
-	case slices.Contains(needs, "?total"):
-		a.Field, ok = "created_total", on == "order.created"
-	case slices.Contains(needs, "?margin"):
-		a.Field = "margin"
-	case m.Unit == metric.Money:
-		a.Field = "amount"
+	case m.Kind == metric.Top: // it ignores what has no weight
+		a.Function = facts.Sum
+		a.Where = append(a.Where, facts.Condition{Field: a.Field, Operator: facts.Greater, Values: []string{"0"}})
 	default:
-		a.Field = "quantity"
+		a.Function = facts.Sum
 	}
-	return a, ok
+	return a, ok && hasEntry
 }
 
-// hasQuantity selects the items that a top list by quantity counts.
-var hasQuantity = facts.Condition{Field: "quantity", Operator: facts.Greater, Values: []string{"0"}}
+// hasLabel reports whether a table can be filtered by a label of metrics, under the same name.
+func hasLabel(t facts.Table, name string) bool {
+	if event.AttributeOf(name) != nil {
+		return !isRenamed(name) && name != field.BaseTotal
+	}
+	return name == stageLabel || field.ColumnFor(name, t.Bit()) == name
+}
+
+// columnsOf writes a metric's expression with the columns of a table, or returns false if one is missing. The
+// expression may be nil.
+func columnsOf(e *metric.Expression, t facts.Table) (text string, ok bool) {
+	if e == nil {
+		return "", true
+	}
+
+	ok = true
+	text = e.Format(func(n *metric.Expression) string {
+		f := n.Binding
+		if f.Name == "at" && !f.IsCustom && t != facts.Events { // the event is order.created
+			return facts.CreatedAt
+		}
+		ok = ok && f.Column.In&t.Bit() != 0 && (!f.IsCustom || hasLabel(t, f.Name))
+		return f.Column.Name
+	})
+	return text, ok
+}

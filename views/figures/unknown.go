@@ -30,13 +30,15 @@ func (r *Reader) droppable(t facts.Table, field string) string {
 // rows that the term might count, how many of them have the column, and the time of the latest that doesn't.
 func (r *Reader) coverage(t Term, base facts.Query, fields ...string) map[string]facts.Query {
 	q := facts.Query{Table: t.Table, Time: t.Time, Period: base.Period, Zone: base.Zone, Window: base.Window}
+	isDroppable := func(field string) bool { return r.droppable(t.Table, field) != "" }
 	for _, c := range t.Where {
-		if fields = addOnce(fields, c.Field); r.droppable(t.Table, c.Field) == "" {
+		fields = addOnce(fields, c.Field)
+		if !slices.ContainsFunc(facts.FieldsIn(c.Field), isDroppable) {
 			q.Where = append(q.Where, c)
 		}
 	}
 	queries := map[string]facts.Query{}
-	for _, field := range addOnce(fields, t.Field) {
+	for _, field := range facts.FieldsIn(addOnce(fields, t.Field)...) {
 		if column := r.droppable(t.Table, field); column != "" {
 			q.Values = []facts.Value{{Aggregate: facts.Aggregate{Function: facts.Count}},
 				{Aggregate: facts.Aggregate{Function: facts.Count, Field: column}},

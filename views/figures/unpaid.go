@@ -55,18 +55,16 @@ func (r *Reader) checkSales(ctx context.Context, q facts.Query) error {
 // unsold order can meet. It reads their items if a condition is about those.
 func (r *Reader) placedIn(q facts.Query) facts.Query {
 	placed, schema := facts.Query{Period: q.Period, Zone: q.Zone}, r.Source.Schema()
+	isOfSales := func(name string) bool { return name == "sold" || name == "sold_at" || name == lastRefundAt }
 	where := slices.DeleteFunc(slices.Clone(q.Where), func(c facts.Condition) bool {
-		return slices.Contains([]string{"sold", "sold_at", lastRefundAt}, c.Field) ||
+		return slices.ContainsFunc(facts.FieldsIn(c.Field), isOfSales) ||
 			c.Operator == facts.IsNot && slices.Equal(c.Values, []string{metric.None})
 	})
-	if q.Table == facts.Items && slices.ContainsFunc(where, func(c facts.Condition) bool {
-		i := schema.Index(facts.Items, c.Field)
-		return i >= 0 && !schema.IsRepeated(facts.Items, i)
-	}) {
+	if q.Table == facts.Items && slices.ContainsFunc(where, func(c facts.Condition) bool { return isOfItems(schema, c) }) {
 		placed.Table = facts.Items
 	}
 	placed.Where = slices.DeleteFunc(where, func(c facts.Condition) bool {
-		return !scan.HasField(schema, placed.Table, c.Field)
+		return scan.KindOf(schema, placed.Table, c.Field) == ""
 	})
 	return placed
 }

@@ -2,6 +2,7 @@ package query
 
 import (
 	"maps"
+	"math"
 	"math/big"
 	"slices"
 	"strconv"
@@ -64,7 +65,7 @@ type Series struct {
 type Point struct {
 	Start     time.Time          `json:"start"`
 	End       time.Time          `json:"end"`
-	Value     any                `json:"value" doc:"a string for sums and money, which can exceed 2^53, and otherwise a number; null if a ratio's denominator is zero"`
+	Value     any                `json:"value" doc:"a string for sums and money, which can exceed 2^53 or have decimals, and otherwise a number; null if a ratio's denominator is zero"`
 	Estimate  bool               `json:"estimate,omitempty" doc:"value, quantiles and top are estimates"`
 	Count     int64              `json:"count" doc:"events counted"`
 	Final     bool               `json:"final" doc:"the watermark is past the window's end and grace period, so the value shouldn't change"`
@@ -378,10 +379,12 @@ func (q *Query) ratio(p *Point, g *group) {
 	switch {
 	case under == 0:
 		p.Value = nil
-	case q.Def.Unit == metric.Money:
+	case q.Def.Unit != metric.Money:
+		p.Value = float64(over) / float64(under) / q.Def.Derived.Scale()
+	case q.Def.Derived.Scale() == 1:
 		p.Value = roundedQuotient(over, under)
 	default:
-		p.Value = float64(over) / float64(under)
+		p.Value = integer(int64(math.Round(float64(over) / float64(under) / q.Def.Derived.Scale())))
 	}
 }
 

@@ -2,6 +2,7 @@ package query
 
 import (
 	"errors"
+	"math"
 	"net/url"
 	"strconv"
 	"strings"
@@ -35,12 +36,12 @@ func (q *Query) fill(p *Point, c *table.Cell) error {
 			p.Top = append(p.Top, entry)
 		}
 	default:
-		p.Value = integer(n)
+		p.Value = metric.FormatDecimal(n, q.Def.Decimals)
 	}
 	return err
 }
 
-// fillQuantiles gives the median as the value, or the first quantile asked for where that is not among them.
+// fillQuantiles sets the point's quantiles, minimum and maximum.
 func (q *Query) fillQuantiles(p *Point, c *table.Cell) error {
 	if c.GetCount() == 0 {
 		return nil
@@ -49,21 +50,33 @@ func (q *Query) fillQuantiles(p *Point, c *table.Cell) error {
 	if err != nil || values == nil {
 		return err
 	}
-	p.Quantiles = make(map[string]float64, len(values))
-	for i, at := range q.Quantiles {
-		p.Quantiles[strconv.FormatFloat(at, 'g', -1, 64)] = values[i] / millisecondsInSecond
-		if at == 0.5 || i == 0 {
-			p.Value = values[i] / millisecondsInSecond
-		}
+	scale := q.Def.Scale()
+	for i := range values {
+		values[i] /= scale
 	}
+	q.SetQuantiles(p, values)
 	if c.Ranged {
-		p.Min, p.Max = float64(c.Min)/millisecondsInSecond, float64(c.Max)/millisecondsInSecond
+		p.Min, p.Max = float64(c.Min)/scale, float64(c.Max)/scale
 	}
 	return nil
 }
 
-// millisecondsInSecond: quantiles are of seconds, and cells hold milliseconds.
-const millisecondsInSecond = 1000
+// SetQuantiles gives a point the values of the query's quantiles. Its own value is the metric's main quantile, or the
+// first one if that wasn't asked for. Money is rounded to minor units.
+func (q *Query) SetQuantiles(p *Point, values []float64) {
+	p.Quantiles = make(map[string]float64, len(q.Quantiles))
+	for i, at := range q.Quantiles {
+		var shown any = values[i]
+		if q.Def.Unit == metric.Money {
+			values[i] = math.Round(values[i])
+			shown = strconv.FormatInt(int64(values[i]), 10)
+		}
+		p.Quantiles[strconv.FormatFloat(at, 'g', -1, 64)] = values[i]
+		if at == q.Def.MainQuantile() || i == 0 {
+			p.Value = shown
+		}
+	}
+}
 
 // Slide returns the value of a sliding window at the given time (see Metric.SlidingValue). It adds the row's own count
 // of late events, which belongs to no slice.

@@ -200,17 +200,18 @@ func difference(a, b any) (delta any, change *float64) {
 	switch x := a.(type) {
 	case string:
 		y, ok := b.(string)
-		p, isA := new(big.Int).SetString(x, 10)
-		q, isB := new(big.Int).SetString(y, 10)
+		p, isA := new(big.Rat).SetString(x)
+		q, isB := new(big.Rat).SetString(y)
 		if !ok || !isA || !isB {
 			return nil, nil
 		}
-		d := new(big.Int).Sub(p, q)
+		d := new(big.Rat).Sub(p, q)
 		if q.Sign() != 0 {
-			share, _ := new(big.Rat).SetFrac(d, new(big.Int).Abs(q)).Float64()
+			share, _ := new(big.Rat).Quo(d, q.Abs(q)).Float64()
 			change = &share
 		}
-		return d.String(), change
+		decimals, _ := d.FloatPrec()
+		return d.FloatString(decimals), change
 	case int64:
 		if y, ok := b.(int64); ok {
 			return x - y, share(float64(x-y), float64(y))

@@ -92,7 +92,7 @@ func (in *scan) convert(row *table.Cell, at event.UnixMilli) (key foreignKey, ok
 	if !in.window.Fixed() {
 		at = in.table.plan.Watermark
 	}
-	if ok = currency == x.Base; !ok && x.Rate != nil {
+	if ok = currency == x.Base; !ok && x.Rate != nil && in.term.def.Kind != metric.Quantiles { // a sketch has no days
 		key = foreignKey{term: in.i, currency: in.table.keep(currency), day: window.Floor(at, 24*time.Hour)}
 		key.rate, ok = x.Rate(currency, key.day)
 	}

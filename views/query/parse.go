@@ -80,7 +80,7 @@ func (c *Catalogue) Parse(name string, params url.Values) (*Query, error) {
 			return nil, err
 		}
 	}
-	where, err := ParseWhere(params["where"])
+	where, err := ParseLabels(params["where"])
 	if err != nil {
 		return nil, err
 	}
@@ -197,6 +197,9 @@ func (q *Query) parseQuantiles(params url.Values) error {
 			q.Quantiles = append(q.Quantiles, v)
 		}
 	}
+	if own := q.Def.Quantile; own != nil && len(q.Quantiles) == 0 {
+		q.Quantiles = []float64{*own}
+	}
 	if len(q.Quantiles) == 0 {
 		q.Quantiles = []float64{0.5, 0.9, 0.95, 0.99}
 	}
@@ -233,40 +236,4 @@ func (q *Query) parseTop(text string) error {
 		q.SeriesN = n
 	}
 	return nil
-}
-
-// ParseWhere reads label:value conditions. Commas separate conditions; a comma within a value is written %2C (once more escaped
-// in a URL), as in row keys.
-func ParseWhere(list []string) (map[string][]string, error) {
-	where := map[string][]string{}
-	count := 0
-	for _, text := range list {
-		for cond := range strings.SplitSeq(text, ",") {
-			if cond == "" {
-				continue
-			}
-			label, value, ok := strings.Cut(cond, ":")
-			if !ok || label == "" {
-				return nil, wrong("where", "%q must be label:value", cond)
-			}
-			plain, err := url.PathUnescape(value)
-			if err != nil {
-				return nil, wrong("where", "%q contains an invalid percent escape", cond)
-			}
-			if plain == "" {
-				plain = metric.None
-			}
-			if err := metric.CheckFilter(label, plain); err != nil {
-				return nil, wrong("where", "%v", err)
-			}
-			if count++; count > maxWhere {
-				return nil, wrong("where", "at most %d conditions are allowed", maxWhere)
-			}
-			where[label] = append(where[label], plain)
-		}
-	}
-	for _, values := range where {
-		slices.Sort(values)
-	}
-	return where, nil
 }

@@ -2,6 +2,7 @@ package sinks
 
 import (
 	"hash/fnv"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -28,11 +29,11 @@ var Metrics = &Table{
 		{"labels", flat.JSON, "label values, by label name", labelSet},
 		{"currency", flat.Text, "ISO 4217 currency code, if the value is an amount of money", harmless},
 		{"unit", flat.Text, "unit of the value", harmless},
-		{"value", flat.Decimal, "count, sum (money in major units), distinct count or median; " +
+		{"value", flat.Decimal, "count, sum (money in major units), distinct count, average or quantile; " +
 			"only counts and sums can be added up", harmless},
 		{"events", flat.Whole, "number of events counted", harmless},
-		{"details", flat.JSON, "quantiles, average, minimum and maximum; or a list of the most frequent values",
-			topList},
+		{"details", flat.JSON, "quantiles, average, minimum and maximum; the sum behind an average; or a list of " +
+			"the most frequent values", topList},
 		updatedAt,
 	},
 }
@@ -83,7 +84,7 @@ func (m *MetricRows) window(key string) (def *metric.Metric, w *metric.Window, k
 	if err != nil {
 		return nil, nil, k // an open session, or one of the engine's own rows
 	}
-	if def = m.set.Lookup(k.Metric); def == nil || def.Kind == metric.Ratio {
+	if def = m.set.Lookup(k.Metric).Rows(); def == nil {
 		return nil, nil, k
 	}
 	i := slices.IndexFunc(def.Windows, func(w metric.Window) bool { return w.Name == k.Window })
@@ -164,32 +165,39 @@ func fill(row Row, def *metric.Metric, cell *table.Cell, currency string) error 
 	if err != nil {
 		return err
 	}
-	value := any(nil)
-	switch def.Kind {
-	case metric.Count:
-		value = strconv.FormatInt(v.Count, 10)
-	case metric.Distinct:
-		value = strconv.FormatUint(v.Distinct, 10)
-	case metric.Quantiles:
-		if v.Count > 0 {
-			value = decimal(v.P50)
-			row[Metrics.Index("details")] = flat.OfJSON(map[string]float64{"p50": v.P50, "p90": v.P90, "p95": v.P95,
-				"p99":     v.P99,
-				"average": v.Average, "min": v.Min, "max": v.Max})
-		}
-	case metric.Top:
-		value = strconv.FormatInt(v.Sum, 10)
-		row[Metrics.Index("details")] = flat.OfJSON(ranked(v.Top))
-	default:
-		value = strconv.FormatInt(v.Sum, 10)
-		if def.Unit == metric.Money {
-			if _, known := event.Exponent(currency); known {
-				row[Metrics.Index("currency")] = currency
-			}
-			value = flat.OfMoney(v.Sum, currency)
-		}
+	perUnit := 1.0
+	if exponent, isKnown := event.Exponent(currency); isKnown && def.Unit == metric.Money {
+		row[Metrics.Index("currency")], perUnit = currency, math.Pow10(exponent)
 	}
-	row[Metrics.Index("value")] = value
+	inUnit := func(n float64) any {
+		if def.Unit == metric.Money {
+			return flat.OfMoney(int64(math.Round(n)), currency)
+		}
+		return decimal(n)
+	}
+
+	var value, details any
+	switch {
+	case def.Kind == metric.Count:
+		value = strconv.FormatInt(v.Count, 10)
+	case def.Kind == metric.Distinct:
+		value = strconv.FormatUint(v.Distinct, 10)
+	case def.Kind == metric.Top:
+		value, details = strconv.FormatInt(v.Sum, 10), flat.OfJSON(ranked(v.Top))
+	case v.Count == 0 && (def.Kind == metric.Quantiles || def.IsAverage()):
+	case def.Kind == metric.Quantiles:
+		value = inUnit(v.Main)
+		details = flat.OfJSON(map[string]float64{"p50": v.P50 / perUnit, "p90": v.P90 / perUnit, "p95": v.P95 / perUnit,
+			"p99": v.P99 / perUnit, "average": v.Average / perUnit, "min": v.Min / perUnit, "max": v.Max / perUnit})
+	case def.IsAverage():
+		value = inUnit(v.Average)
+		details = flat.OfJSON(map[string]float64{"sum": float64(v.Sum) / def.Scale() / perUnit})
+	case def.Unit == metric.Money:
+		value = flat.OfMoney(v.Sum, currency)
+	default:
+		value = metric.FormatDecimal(v.Sum, def.Decimals)
+	}
+	row[Metrics.Index("value")], row[Metrics.Index("details")] = value, details
 	return nil
 }
 

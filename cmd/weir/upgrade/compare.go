@@ -102,7 +102,7 @@ var comparisons = []comparison{
 		definition: "metric", of: rulebook.Metrics,
 		ends: func(i *Installation, row sinks.Row) (time.Time, time.Duration) {
 			end := timeIn(sinks.Metrics, row, "ends_at")
-			if m := i.Metrics.Lookup(text(row[sinks.Metrics.Index("metric")])); m != nil {
+			if m := i.Metrics.Lookup(text(row[sinks.Metrics.Index("metric")])).Rows(); m != nil {
 				for _, w := range m.Windows {
 					if w.Name == row[sinks.Metrics.Index("time_window")] {
 						return end, w.Retention

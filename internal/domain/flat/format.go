@@ -17,11 +17,11 @@ import (
 // Format is the layout of one output's records. It is safe for concurrent use.
 type Format struct {
 	output *metric.Output
-	fields []field // without the revision, which the sender adds
+	fields []member // without the revision, which the sender adds
 }
 
-// field is one member of a record.
-type field struct {
+// member is one field of a record.
+type member struct {
 	name       string
 	kind       Type
 	help       string
@@ -44,7 +44,7 @@ type subject struct {
 	values   []metric.Value // by slot
 }
 
-var revision = field{name: "revision", kind: Whole, help: "1 for a key's first record, and higher for each later one"}
+var revision = member{name: "revision", kind: Whole, help: "1 for a key's first record, and higher for each later one"}
 
 // FormatOf returns the layout of an output's records, or the mistake in its fields.
 func FormatOf(o *metric.Output) (*Format, *metric.DefinitionError) {
@@ -91,7 +91,7 @@ func (f *Format) addOrder() error {
 		case name == "coupon" && !f.output.Personal: // staff may have typed a customer's name there
 			value = func(s *subject) any { return OfText(event.WithoutFreeText(name, s.order.Coupon)) }
 		}
-		f.fields = append(f.fields, field{name, c.Type, c.Help, true, value})
+		f.fields = append(f.fields, member{name, c.Type, c.Help, true, value})
 	}
 	return nil
 }

@@ -1,7 +1,7 @@
 package flat
 
 import (
-	"weir/internal/domain/metric"
+	"weir/internal/domain/field"
 	"weir/internal/domain/outcome"
 	"weir/internal/domain/table"
 )
@@ -30,7 +30,7 @@ var OrderColumns = []OrderColumn{
 	{Name: "order_id", Type: Text, Help: "order id; ID@TIME if a later order reused the id"},
 	{Name: "status", Type: Text, Help: "waiting (no order event yet), created, paid, dispatched, " +
 		"partly_delivered, delivered, cancelled or deleted",
-		get: func(o *table.Order) any { return metric.StatusOf(o) }},
+		get: func(o *table.Order) any { return field.StatusOf(o) }},
 	{Name: "created_at", Type: Time, Help: "when the order was placed",
 		get: func(o *table.Order) any { return OfTime(o.CreatedAtMs) }},
 	{Name: "customer_id", Type: Text, Help: "customer id", IsPersonal: true,
@@ -68,7 +68,7 @@ var OrderColumns = []OrderColumn{
 	{Name: "dispatched_at", Type: Time, Help: "when the first parcel was dispatched",
 		get: func(o *table.Order) any { return OfTime(o.DispatchedAtMs) }},
 	{Name: "delivered_at", Type: Time, Help: "when the last parcel was delivered",
-		get: func(o *table.Order) any { return OfTime(metric.DeliveredAt(o)) }},
+		get: func(o *table.Order) any { return OfTime(field.DeliveredAt(o)) }},
 	{Name: "cancelled_at", Type: Time, Help: "when the order was cancelled",
 		get: func(o *table.Order) any { return OfTime(o.CancelledAtMs) }},
 	{Name: "last_event_at", Type: Time, Help: "time of the latest event",

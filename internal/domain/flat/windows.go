@@ -3,7 +3,9 @@ package flat
 import (
 	"math"
 	"slices"
+	"strings"
 
+	"weir/internal/domain/expr"
 	"weir/internal/domain/metric"
 	"weir/internal/domain/table"
 	"weir/internal/event"
@@ -38,11 +40,11 @@ func (f *Format) Window(key metric.Key, row *table.Cell, isFinal bool) ([]byte, 
 }
 
 func (f *Format) add(name string, kind Type, help string, value func(*subject) any) {
-	f.fields = append(f.fields, field{name, kind, help, false, value})
+	f.fields = append(f.fields, member{name, kind, help, false, value})
 }
 
 func (f *Format) addNullable(name string, kind Type, help string, value func(*subject) any) {
-	f.fields = append(f.fields, field{name, kind, help, true, value})
+	f.fields = append(f.fields, member{name, kind, help, true, value})
 }
 
 func (f *Format) addWindow() {
@@ -65,7 +67,7 @@ func (f *Format) addWindow() {
 		case metric.Ratio:
 			f.addRatio(v)
 		case metric.Quantiles:
-			f.addQuantiles(v.Metric.Name, v.Over[0].Slot)
+			f.addQuantiles(v.Metric, v.Over[0].Slot)
 		case metric.Top:
 			f.addTop(v.Metric.Name, v.Over[0].Slot)
 		default:
@@ -95,9 +97,12 @@ func (s *subject) amount(terms []metric.OutputTerm) (n int64) {
 }
 
 func (f *Format) addAmount(name, help string, terms []metric.OutputTerm) {
-	if isMoney(terms) {
+	switch decimals := terms[0].Decimals(); {
+	case isMoney(terms):
 		f.add(name, Decimal, help, func(s *subject) any { return OfMoney(s.amount(terms), s.currency) })
-	} else {
+	case decimals > 0:
+		f.add(name, Decimal, help, func(s *subject) any { return metric.FormatDecimal(s.amount(terms), decimals) })
+	default:
 		f.add(name, Whole, help, func(s *subject) any { return s.amount(terms) })
 	}
 }
@@ -114,7 +119,7 @@ func (f *Format) addRatio(v metric.OutputValue) {
 		if under == 0 {
 			return nil
 		}
-		ratio := float64(s.amount(v.Over)) / float64(under)
+		ratio := float64(s.amount(v.Over)) / float64(under) / v.Metric.Derived.Scale()
 		switch {
 		case kind == Decimal:
 			return OfMoney(int64(math.Round(ratio)), s.currency)
@@ -128,10 +133,13 @@ func (f *Format) addRatio(v metric.OutputValue) {
 	f.addAmount(v.Metric.Name+"_under", "denominator of "+v.Metric.Name, v.Under)
 }
 
-var statistics = []struct {
+// statistic is a field for a metric of quantiles.
+type statistic struct {
 	suffix, help string
 	of           func(*metric.Value) float64
-}{
+}
+
+var statistics = []statistic{
 	{"_min", "minimum", func(v *metric.Value) float64 { return v.Min }},
 	{"_avg", "mean", func(v *metric.Value) float64 { return v.Average }},
 	{"_p50", "median", func(v *metric.Value) float64 { return v.P50 }},
@@ -141,14 +149,31 @@ var statistics = []struct {
 	{"_max", "maximum", func(v *metric.Value) float64 { return v.Max }},
 }
 
-func (f *Format) addQuantiles(name string, slot int) {
-	f.add(name+"_count", Whole, "number of values", func(s *subject) any { return s.values[slot].Count })
-	for _, stat := range statistics {
-		f.addNullable(name+stat.suffix, fraction, stat.help+", in seconds", func(s *subject) any {
-			if s.values[slot].Count == 0 {
+// addQuantiles adds one field for a minimum, maximum or percentile, and several for a distribution.
+func (f *Format) addQuantiles(m *metric.Metric, slot int) {
+	all := []statistic{{"", m.Help, func(v *metric.Value) float64 { return v.Main }}}
+	if m.Quantile == nil {
+		all = statistics
+		f.add(m.Name+"_count", Whole, "number of values", func(s *subject) any { return s.values[slot].Count })
+	}
+
+	kind, scale := fraction, math.Pow10(expr.Decimals)
+	if m.Unit == metric.Money {
+		kind = Decimal
+	}
+	for _, stat := range all {
+		if m.Unit == metric.Seconds {
+			stat.help, scale = strings.TrimPrefix(stat.help+", in seconds", ", "), m.Scale()
+		}
+		f.addNullable(m.Name+stat.suffix, kind, stat.help, func(s *subject) any {
+			switch v := &s.values[slot]; {
+			case v.Count == 0:
 				return nil
+			case kind == Decimal:
+				return OfMoney(int64(math.Round(stat.of(v))), s.currency)
+			default:
+				return math.Round(stat.of(v)*scale) / scale
 			}
-			return math.Round(stat.of(&s.values[slot])*1000) / 1000
 		})
 	}
 }

@@ -128,12 +128,10 @@ func (a *Accumulator) fold(b *bundle, f *Facts, item *table.Item, sign int64) {
 		case Count:
 			p.count += sign
 		case Sum:
-			if m.number.isUnknown(item) || m.number == total && f.NoTotal ||
-				m.number == baseTotal && f.Order.Attribute(baseTotalField) == "" {
-				continue
+			if n, isKnown := m.number(f, item); isKnown {
+				p.count += sign
+				p.sum += sign * n
 			}
-			p.count += sign
-			p.sum += sign * m.number.of(f, item)
 		default:
 			if !f.IsWaiting {
 				a.foldSketch(p, m, f, item, sign)
@@ -144,30 +142,33 @@ func (a *Accumulator) fold(b *bundle, f *Facts, item *table.Item, sign int64) {
 
 // foldSketch adds a fact to a part that is more than a sum. Facts that lack what the metric is about are not counted.
 func (a *Accumulator) foldSketch(p *part, m *Metric, f *Facts, item *table.Item, sign int64) {
-	if m.Kind == Distinct && m.text(f, item) == "" || m.Kind == Quantiles && !f.Order.HasAge(f.Entry) {
+	var c sample
+	isKnown := true
+	if m.Kind != Distinct {
+		c.number, isKnown = m.number(f, item)
+	}
+	if m.Kind != Quantiles {
+		c.text = m.text(f, item)
+	}
+	if !isKnown || m.Kind == Distinct && c.text == "" || m.Kind == Top && c.number <= 0 {
 		return
 	}
+
 	if p.more == nil {
 		p.more = a.spareSketches()
 	}
-	if p.more.undone.absorb(m, f, item, sign) {
+	if p.more.undone.absorb(m.Kind, c, sign) {
 		return
 	}
 	switch m.Kind {
 	case Distinct:
-		p.more.addDistinct(m.text(f, item))
+		p.more.addDistinct(c.text)
 	case Quantiles:
-		n := m.number.of(f, item)
-		p.sum += n
-		p.more.addNumber(n)
+		p.more.addNumber(c.number)
 	case Top:
-		weight := m.number.of(f, item)
-		if weight <= 0 {
-			return
-		}
-		p.sum += weight
-		p.more.addTop(m.text(f, item), weight)
+		p.more.addTop(c.text, c.number)
 	}
+	p.sum += c.number
 	p.count++
 }
 

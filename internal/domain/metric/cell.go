@@ -119,14 +119,29 @@ func countDistinct(c *table.Cell) (uint64, error) {
 	return min(n, uint64(max(0, c.GetCount()))), err
 }
 
-// QuantilesOf returns a cell's quantiles in milliseconds, or nil if it is empty. The middle of a sketch's bin can lie
+// QuantilesOf returns a cell's quantiles in its own integers, or nil if it is empty. The middle of a sketch's bin can lie
 // beyond the cell's minimum or maximum, so they are kept within those.
 func QuantilesOf(c *table.Cell, quantiles ...float64) ([]float64, error) {
 	values, err := sketch.QuantilesAt(c.GetQuantiles(), quantiles...)
 	for i := 0; i < len(values) && c.GetRanged(); i++ {
-		values[i] = min(max(values[i], float64(c.Min)), float64(c.Max))
+		switch quantiles[i] {
+		case 0:
+			values[i] = float64(c.Min)
+		case 1:
+			values[i] = float64(c.Max)
+		default:
+			values[i] = min(max(values[i], float64(c.Min)), float64(c.Max))
+		}
 	}
 	return values, err
+}
+
+// MainQuantile returns the quantile that is the value of a Quantiles metric.
+func (m *Metric) MainQuantile() float64 {
+	if m.Quantile != nil {
+		return *m.Quantile
+	}
+	return 0.5
 }
 
 // IsEstimated reports whether the metric's rows give only estimates. That is so even for few values, because a row
@@ -159,11 +174,12 @@ func (m *Metric) Number(c *table.Cell) (int64, error) {
 type Value struct {
 	Kind  Kind
 	Count int64
-	Sum   int64 // Sum: minor units of money, or pieces. Top: the weight of all values together
+	Sum   int64 // Sum: minor units of money, or with the metric's Decimals. Top: the weight of all values together
 
 	Average            float64 // Sum and Quantiles; 0 without contributions
 	Min, Max           float64 // Quantiles, in the metric's unit
 	P50, P90, P95, P99 float64 // Quantiles, in the metric's unit
+	Main               float64 // Quantiles: the one that is the metric's value
 	Distinct           uint64
 	Top                []Ranked // greatest first
 }
@@ -181,7 +197,7 @@ func (m *Metric) Value(c *table.Cell) (Value, error) {
 	case Sum:
 		v.Sum = c.Sum
 		if c.Count != 0 {
-			v.Average = float64(c.Sum) / float64(c.Count)
+			v.Average = float64(c.Sum) / float64(c.Count) / m.Scale()
 		}
 	case Distinct:
 		n, err := countDistinct(c)
@@ -190,13 +206,14 @@ func (m *Metric) Value(c *table.Cell) (Value, error) {
 		}
 		v.Distinct = n
 	case Quantiles:
-		at, err := QuantilesOf(c, 0.5, 0.9, 0.95, 0.99)
+		at, err := QuantilesOf(c, 0.5, 0.9, 0.95, 0.99, m.MainQuantile())
 		if err != nil {
 			return v, fmt.Errorf("metric %s: %w", m.Name, err)
 		}
-		const perUnit = 1000 // cells hold milliseconds, Seconds is the unit
+		perUnit := m.Scale()
 		if at != nil {
 			v.P50, v.P90, v.P95, v.P99 = at[0]/perUnit, at[1]/perUnit, at[2]/perUnit, at[3]/perUnit
+			v.Main = at[4] / perUnit
 		}
 		v.Min, v.Max = float64(c.Min)/perUnit, float64(c.Max)/perUnit
 		if c.Count != 0 {

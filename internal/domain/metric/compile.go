@@ -1,14 +1,16 @@
 package metric
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
-	"regexp"
+	"math"
 	"slices"
 	"strings"
 	"time"
 
-	"weir/internal/domain/table"
+	"weir/internal/domain/expr"
+	"weir/internal/domain/field"
 	"weir/internal/domain/window"
 	"weir/internal/event"
 	"weir/internal/lib/spelling"
@@ -64,14 +66,20 @@ type Metric struct {
 
 	Of string // the field that distinct and top are of; "" for others
 
-	number number
-	text   textField // what distinct and top are of
-	where  *condition
-	labels []textField
-	source source
-	shape  Shape
-	former []period
-	feed   *feed // nil unless it is a hidden metric of an output
+	Written  string   // the value as the definition has it
+	Decimals int      // of the unit, in the integers of its cells
+	Quantile *float64 // if set, the one that is a Quantiles metric's value: 0 for min, and 1 for max
+
+	value
+	where    *condition
+	labels   []field.TextFunc
+	computed []computedLabel
+	reads    []*field.Field
+	average  *Metric // see shown
+	source   source
+	shape    Shape
+	former   []period
+	feed     *feed // nil unless it is a hidden metric of an output
 
 	isOutdated bool // see Set.Outdated
 }
@@ -115,14 +123,6 @@ func (m *Metric) Overlaps() bool {
 	return !slices.ContainsFunc(m.Windows, func(w Window) bool { return w.Kind == window.Tumbling })
 }
 
-// Stage returns the funnel stage that the metric's condition selects, or "" if it doesn't select exactly one.
-func (m *Metric) Stage() string {
-	if c := m.where; c != nil && c.field == "stage" && !c.negate && len(c.values) == 1 {
-		return c.values[0]
-	}
-	return ""
-}
-
 // period is a Period, and the meaning that its rows have.
 type period struct {
 	Period
@@ -160,6 +160,8 @@ type Set struct {
 	bundles    []*bundle
 	outputs    []output
 	never      []error
+	warnings   []error
+	changing   Changing
 	attributes []string // see ReadsAttributes
 	covered    []event.Type
 
@@ -193,7 +195,9 @@ func Compile(defs []Definition) (*Set, error) {
 		if m.where != nil && m.where.never != nil {
 			s.never = append(s.never, defs[i].wrong(i, "where", m.where.never))
 		}
-		s.attributes = append(s.attributes, defs[i].attributes()...)
+		if m.where != nil && m.where.warning != "" {
+			s.warnings = append(s.warnings, defs[i].wrong(i, "where", errors.New(m.where.warning)))
+		}
 		s.metrics = append(s.metrics, m)
 		s.byName[m.Name] = m
 	}
@@ -213,13 +217,22 @@ func Compile(defs []Definition) (*Set, error) {
 // NeverTrue tells which conditions compare with what no event can have, such as the country "Germany". They are taken, and count nothing.
 func (s *Set) NeverTrue() []error { return s.never }
 
+// Warnings returns the conditions that may not mean what they seem to. They are of type *DefinitionError.
+func (s *Set) Warnings() []error { return s.warnings }
+
 // Lookup returns the metric of that name, nil where there is none.
-func (s *Set) Lookup(name string) *Metric { return s.byName[name] }
+func (s *Set) Lookup(name string) *Metric { return s.byName[name].shown() }
 
 // Metrics returns all metrics in order of declaration.
-func (s *Set) Metrics() []*Metric { return slices.Clone(s.metrics) }
+func (s *Set) Metrics() []*Metric {
+	all := make([]*Metric, len(s.metrics))
+	for i, m := range s.metrics {
+		all[i] = m.shown()
+	}
+	return all
+}
 
-func compile(d *Definition) (m *Metric, field string, err error) {
+func compile(d *Definition) (m *Metric, key string, err error) {
 	if !validName(d.Name) {
 		return nil, "name", fmt.Errorf("%q: use up to 64 lowercase letters, digits and _, starting with a letter", d.Name)
 	}
@@ -244,18 +257,8 @@ func compile(d *Definition) (m *Metric, field string, err error) {
 		return nil, "on", err
 	}
 	m.On = m.source.String()
-	if err := m.compileValue(d.Value, d.Session != nil); err != nil {
-		return nil, "value", err
-	}
-	if d.Where != "" {
-		c, err := parseCondition(d.Where)
-		if err == nil {
-			c.get, err = m.source.text(c.field)
-		}
-		if err != nil {
-			return nil, "where", err
-		}
-		m.where = &c
+	if key, err := m.compileCounted(d); err != nil {
+		return nil, key, err
 	}
 	if err := m.compileLabels(d.Labels); err != nil {
 		return nil, "labels", err
@@ -265,13 +268,12 @@ func compile(d *Definition) (m *Metric, field string, err error) {
 			return nil, field, err
 		}
 	}
-	m.Hash = hashOf(m.meaning(d))
+	m.reads = append(m.reads, m.fieldsOf(m.expressions())...)
+	m.Hash = hashOf(m.identity())
 	m.isOutdated = m.sharesOut() && d.StoredHash != 0 && d.StoredHash != m.Hash
-	if m.shape, err = shapeOf(m.Labels, m.since(d, d.Began)); err != nil {
-		return nil, "labels", err
-	}
+	m.shape = shapeOf(m.Labels, m.since(d.Began))
 	for _, p := range d.Former {
-		m.former = append(m.former, period{p, hashOf(m.since(d, p.Began))})
+		m.former = append(m.former, period{p, hashOf(m.since(p.Began))})
 	}
 	if err := m.compileWindows(d.Windows); err != nil {
 		return nil, "windows", err
@@ -282,21 +284,42 @@ func compile(d *Definition) (m *Metric, field string, err error) {
 	if d.MaxSeries < 1 || d.MaxSeries > 10_000_000 {
 		return nil, "max_series", fmt.Errorf("%d is not between 1 and 10,000,000", d.MaxSeries)
 	}
+	if m.isAverage {
+		m.addAverage()
+	}
 	return m, "", nil
 }
 
-// meaning names what a metric counts and how. Where it changes, earlier rows are those of another metric. What only says how rows are cut,
+// compileCounted compiles the value and the condition. One after `if` in the value joins that in where.
+func (m *Metric) compileCounted(d *Definition) (key string, err error) {
+	m.Written = d.Value
+	only, err := m.compileValue(d.Value, d.Session != nil)
+	if err != nil {
+		return "value", expr.Located(d.Value, err)
+	}
+	if d.Where != "" {
+		if m.where, err = m.source.parseCondition(d.Where); err != nil {
+			return "where", expr.Located(d.Where, err)
+		}
+	}
+
+	if only != nil {
+		m.where = cmp.Or(m.where, new(condition))
+		m.where.text += " if " + only.String()
+		m.where.add(only)
+		m.where.compile()
+	}
+	return "", nil
+}
+
+// identity names what a metric counts and how. Where it changes, earlier rows are those of another metric. What only says how rows are cut,
 // kept or called (labels, windows, a noun for the unit) is not in it.
-func (m *Metric) meaning(d *Definition) string {
+func (m *Metric) identity() string {
 	where := ""
 	if m.where != nil {
 		where = m.where.text
 	}
-	value := d.Value
-	if countsCustomers(value) {
-		value = "distinct(customer_id)" // a metric keeps its history when it starts to include guests
-	}
-	text := fmt.Sprintf("%s|%s|%s", m.source, where, value)
+	text := fmt.Sprintf("%s|%s|%s%s", m.source, where, m.meaning, m.computedText())
 	if m.sharesOut() {
 		text += "|shared"
 	}
@@ -308,130 +331,22 @@ func (m *Metric) meaning(d *Definition) string {
 
 // since is the metric's meaning, apart from that of any metric with the same that was in force before. Its orders are counted anew, and
 // must not meet in a row with what was counted then.
-func (m *Metric) since(d *Definition, began int64) string {
+func (m *Metric) since(began int64) string {
 	if began == 0 {
-		return m.meaning(d)
+		return m.identity()
 	}
-	return fmt.Sprintf("%s|began %d", m.meaning(d), began)
+	return fmt.Sprintf("%s|began %d", m.identity(), began)
 }
 
-// countsCustomers reports whether a value counts customers and guests. The field customer is no label, because an
-// erasure wouldn't find a guest's rows.
-func countsCustomers(value string) bool {
-	return value == "distinct(customer)" && event.AttributeOf("customer") == nil
-}
-
-var call = regexp.MustCompile(`^(distinct|top)\((\w+)(?: by (quantity|count))?\)$`)
-
-func (m *Metric) compileValue(value string, session bool) error {
-	sum := slices.IndexFunc(valueForms, func(f ValueForm) bool { return f.Text == value && f.sum != noNumber })
-	parts := call.FindStringSubmatch(value)
-	var err error
-	switch {
-	case value == "count":
-		m.Kind = Count
-	case sum >= 0:
-		m.Kind, m.number = Sum, valueForms[sum].sum
-	case value == "quantiles(seconds since created)" && !session:
-		m.Kind, m.number = Quantiles, age
-	case value == "quantiles(seconds of session)" && session:
-		m.Kind = Quantiles
-	case countsCustomers(value):
-		m.Kind, m.text = Distinct, func(f *Facts, _ *table.Item) string { return CustomerOf(f.Order) }
-		_, err = m.source.text("customer_id")
-	case parts != nil && parts[1] == "distinct" && parts[3] == "":
-		m.Kind = Distinct
-		m.text, err = m.source.text(parts[2])
-	case parts != nil && parts[1] == "top" && parts[3] != "":
-		m.Kind, m.number = Top, one
-		if parts[3] == "quantity" {
-			m.number = quantity
-		}
-		m.text, err = m.source.text(parts[2])
-	default:
-		return unsupportedValue(value)
-	}
-	if err != nil {
-		return err
-	}
-	if m.text != nil {
-		m.Of = parts[2]
-	}
-	err = m.checkValue(value, session)
-	if m.number == amount && m.source.each {
-		m.number = lineAmount
-	}
-	return err
-}
-
-func (m *Metric) checkValue(value string, session bool) error {
-	switch {
-	case (m.number == quantity || m.number == itemPrice || m.number == itemMargin) && !m.source.each:
-		return fmt.Errorf(`%s is computed per item; add "each: item"`, value)
-	case m.number == itemMargin && m.source.sellers:
-		return fmt.Errorf(`%s is computed per item; use "each: item" with the label seller_id`, value)
-	case m.number == baseTotal && event.AttributeOf(baseTotalField) == nil:
-		return fmt.Errorf("%s requires exchange rates; set enrich.rates_file", value)
-	case (m.number == total || m.number == baseTotal) && (m.source.each || m.source.funnel || m.source.event.Stream() != "orders"):
-		return fmt.Errorf(`%s is only available on order events, without "each"`, value)
-	case m.number == amount && m.source.event.Stream() != "payments":
-		return fmt.Errorf("%s is only available on payment events", value)
-	case m.number == age && !m.source.event.HasOrder():
-		return fmt.Errorf("%s requires an order, but this event type has none", value)
-	case m.source.funnel && m.Kind != Count:
-		return errors.New("funnel only supports count, because an order can drop out of a stage")
-	case m.source.unanswered && m.Kind != Count:
-		return errors.New(unanswered + " only supports count, because the result may still arrive")
-	case session && m.Kind != Count && m.Kind != Quantiles:
-		return fmt.Errorf("sessions do not support %s; use count or quantiles(seconds of session)", value)
-	}
-	unit := m.Unit
-	switch {
-	case m.number == total || m.number == baseTotal || m.number == amount || m.number == itemPrice || m.number == itemMargin:
-		unit = Money
-	case m.Kind == Quantiles:
-		unit = Seconds
-	case m.Unit == Money || m.Unit == Seconds:
-		return fmt.Errorf("%s cannot have the unit %s", value, m.Unit)
-	}
-	if m.Unit != "" && m.Unit != unit {
-		return fmt.Errorf("the unit of %s is %s, not %s", value, unit, m.Unit)
-	}
-	m.Unit = unit
-	return nil
-}
-
-func (m *Metric) compileLabels(labels []string) error {
-	if len(labels) > maxLabels {
-		return fmt.Errorf("too many labels: %d (maximum %d)", len(labels), maxLabels)
-	}
-	for i, name := range labels {
-		get, err := m.source.text(name)
-		if err != nil {
-			return err
-		}
-		if slices.Contains(labels[:i], name) {
-			return fmt.Errorf("duplicate label %s", name)
-		}
-		if m.number == baseTotal && name == "currency" {
-			get = baseCurrency
-		}
-		m.labels = append(m.labels, get)
-	}
-	m.Labels = slices.Clone(labels)
-	if m.Unit == Money && !slices.Contains(labels, "currency") {
-		return errors.New("sums of money require the currency label, so that currencies are never mixed")
-	}
-	return nil
-}
-
-func (m *Metric) compileSession(d *SessionDefinition) (field string, err error) {
+func (m *Metric) compileSession(d *SessionDefinition) (key string, err error) {
 	if m.source.funnel || m.source.unanswered || m.source.each {
 		return "session", errors.New(`sessions cannot be combined with funnel, payment.unanswered or "each"`)
 	}
-	if m.text, err = m.source.text(d.By); err != nil {
+	by, err := m.source.label(d.By)
+	if err != nil {
 		return "session.by", err
 	}
+	m.text, m.reads = by.Labelled(), append(m.reads, by)
 	gap, err := window.ParseSpan(d.Gap)
 	if err != nil {
 		return "session.gap", err
@@ -517,11 +432,29 @@ func (s *Set) derive(m *Metric, d *RatioDefinition) (field string, err error) {
 	switch {
 	case len(m.Windows) == 0:
 		return "ratio", errors.New("the metrics in the ratio have no window in common")
+	case slices.ContainsFunc(m.Derived.Over, differsFrom(m.Derived.Over[0])),
+		slices.ContainsFunc(m.Derived.Under, differsFrom(m.Derived.Under[0])):
+		return "ratio", errors.New("the terms on one side must all be durations, all have decimals, or all be whole")
 	case money && !slices.Contains(m.Labels, "currency"):
 		return "ratio", errors.New("the ratio uses money, so all its metrics need the currency label")
 	}
 	return "", nil
 }
+
+func differsFrom(first Part) func(Part) bool {
+	return func(p Part) bool { return p.Decimals() != first.Decimals() }
+}
+
+// Decimals returns how many decimals the integers from Number have.
+func (p Part) Decimals() int {
+	if p.Sum {
+		return p.Metric.Decimals
+	}
+	return 0
+}
+
+// Scale returns what the quotient of the sides' integers must be divided by.
+func (d *Derived) Scale() float64 { return math.Pow10(d.Over[0].Decimals() - d.Under[0].Decimals()) }
 
 func (s *Set) part(d *PartDefinition) (Part, error) {
 	m := s.byName[d.Metric]
@@ -532,6 +465,9 @@ func (s *Set) part(d *PartDefinition) (Part, error) {
 	p := Part{Metric: m, Sum: m.Kind == Sum, Distinct: m.Kind == Distinct}
 	switch d.Of {
 	case "":
+		if m.isAverage || m.Quantile != nil {
+			return p, fmt.Errorf(`the value of %s can't be added up; add "of: count", or for an average, "of: sum"`, m.Name)
+		}
 	case "count":
 		p.Sum, p.Distinct = false, false
 	case "sum":
@@ -542,18 +478,15 @@ func (s *Set) part(d *PartDefinition) (Part, error) {
 		return p, fmt.Errorf(`invalid value %q for "of"; use count or sum`, d.Of)
 	}
 	if d.Where != "" {
-		c, err := parseCondition(d.Where)
-		if err != nil {
-			return p, err
-		}
-		if c.never != nil {
-			s.never = append(s.never, c.never)
-		}
-		if c.negate || len(c.values) != 1 || !slices.Contains(m.Labels, c.field) {
+		c, ok := parseShort(d.Where)
+		if !ok || c.negate || len(c.values) != 1 || !slices.Contains(m.Labels, c.name) {
 			return p, fmt.Errorf("condition %q: expected label == value, using one of the labels of %s (%s)",
 				d.Where, m.Name, strings.Join(m.Labels, ", "))
 		}
-		p.Label, p.Value = c.field, c.values[0]
+		if never := c.normalize(); never != nil {
+			s.never = append(s.never, never)
+		}
+		p.Label, p.Value = c.name, c.values[0]
 	}
 	return p, nil
 }

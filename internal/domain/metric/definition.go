@@ -26,14 +26,13 @@ type Definition struct {
 	// `item` counts once for each line, and `seller` once for each seller, instead of once for the event. A parcel or
 	// refund has only its own lines.
 	Each string `yaml:"each,omitempty"`
-	// Selects what is counted: `label == value`, `label != value` or `label in (value, value)`. Quote values that have
-	// spaces. `""` means that the field is missing.
+	// A [condition](../expressions.md) that selects what is counted, such as `total > 100 and country == "DE"`.
 	Where string `yaml:"where,omitempty"`
 
 	// What to compute.
 	Value string `yaml:"value,omitempty"`
-	// Up to 8 labels to split it by. A sum of money needs `currency`.
-	Labels []string `yaml:"labels,omitempty"`
+	// Up to 8 labels to split it by. `{large: total > 100}` computes one. A metric of money needs `currency`.
+	Labels Labels `yaml:"labels,omitempty"`
 
 	// Groups events into sessions. A session counts in the window in which it ends.
 	Session *SessionDefinition `yaml:"session,omitempty"`
@@ -47,6 +46,8 @@ type Definition struct {
 
 	// Divides other metrics at query time. Such a metric has neither `on` nor `value`.
 	Ratio *RatioDefinition `yaml:"ratio,omitempty"`
+	// Examples of events and the values that they must give. `weir metrics check` and `weir apply --check` run them.
+	Tests []TestCase `yaml:"tests,omitempty"`
 
 	Text  string `yaml:"-"` // as written
 	Began int64  `yaml:"-"` // Unix milliseconds of when it came while weir ran; 0: with the configuration
@@ -91,6 +92,17 @@ type PartDefinition struct {
 	Of string `yaml:"of,omitempty"`
 	// `label == value` selects some of the metric's series.
 	Where string `yaml:"where,omitempty"`
+}
+
+// TestCase is an example beside its metric.
+type TestCase struct {
+	// What the test shows.
+	Name string `yaml:"name,omitempty"`
+	// One event on each line, as in the tests of rules.
+	Events string `yaml:"events"`
+	// The values over all those events, by series: `all`, or labels as in `country=DE,channel=web`. Each is a number, a
+	// duration or `none`, or a map with some of `value`, `count`, `min`, `max`, percentiles, and a top list's entries.
+	Values map[string]any `yaml:"values"`
 }
 
 // DefinitionError tells which part of which definition is wrong.

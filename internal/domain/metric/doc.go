@@ -7,11 +7,11 @@
 //
 //	document.go     files of declarations: reads them, and lays one over another
 //	definition.go   declarations as YAML has them; compile.go: Definition → Metric and Set, with all kinds of metrics
-//	value.go        the forms of a declaration's value
-//	field.go        what a declaration can name of an event, its order and its items; parcels.go: delivery of all parcels
+//	source.go       what a metric counts, and which fields it can read
+//	expression.go   expressions on those fields; condition.go: where; value.go: value; labels.go: labels
+//	reads.go        which fields a set reads, and which of them later events can change
 //	lines.go        counts an event for each of its lines or sellers
 //	stored.go       what metrics have counted of a stored order
-//	attribute.go    the shop's own fields
 //	sources.go      everything that metrics can count; needs.go: what events must have for a metric
 //	plan.go         which metrics an event adds to
 //	filter.go       which facts a metric counts, as tests that an index of orders can run

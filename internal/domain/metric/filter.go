@@ -1,87 +1,85 @@
 package metric
 
 import (
-	"maps"
+	"cmp"
 	"slices"
 	"strconv"
+	"strings"
 
+	"weir/internal/domain/expr"
+	"weir/internal/domain/field"
 	"weir/internal/domain/table"
 	"weir/internal/event"
 )
 
-// Scope says what a field describes.
-type Scope uint8
-
-// The scopes of fields.
-const (
-	OfOrder Scope = iota
-	OfEvent
-	OfItem
-)
-
-// Field is something that facts can be filtered by: a label, or a property that decides whether a metric counts them.
-// The names of properties start with "?".
+// Field is something that an index of orders can filter by: a label, or a property that decides whether a metric counts
+// an event. The names of properties start with "?".
 type Field struct {
 	Name  string
-	Scope Scope
-	Group string // for the labels of events, which events have them: payments, shipments, cancellations or funnel
+	Scope field.Scope
+	Group field.Streams // for the labels of events, which events have them
 
-	get     textField
-	applies func(*Facts) bool // nil: always
+	of  *field.Field // nil for a property
+	get field.TextFunc
 }
 
 // Value returns the field's value as a label has it, or "" if such events don't have the field.
 func (d *Field) Value(f *Facts, item *table.Item) string {
-	if d.applies != nil && !d.applies(f) {
+	if d.Group != 0 && !d.of.IsOn(f.Type) {
 		return ""
 	}
 	return LabelValue(d.get(f, item))
 }
 
-// Text is like Value, but returns "" for an unknown value, and doesn't shorten a long one.
-func (d *Field) Text(f *Facts, item *table.Item) string {
-	if d.applies != nil && !d.applies(f) {
-		return ""
-	}
-	return d.get(f, item)
-}
-
-// Fields returns all fields, including the shop's custom fields. A name is unique within its scope.
+// Fields returns all fields, including the shop's custom fields. A name is unique within its scope. The store of facts
+// has columns in this order.
 func Fields() []Field {
-	property := func(name string, scope Scope, holds func(*Facts, *table.Item) bool) Field {
+	property := func(name string, scope field.Scope, holds func(*Facts, *table.Item) bool) Field {
 		return Field{Name: name, Scope: scope,
 			get: func(f *Facts, item *table.Item) string { return strconv.FormatBool(holds(f, item)) }}
 	}
 	all := []Field{
-		{Name: "?on", Scope: OfEvent, get: func(f *Facts, _ *table.Item) string { return sourceOf(f).String() }},
-		property("?summary", OfEvent, func(f *Facts, _ *table.Item) bool {
+		{Name: "?on", Scope: field.OfEvent, get: func(f *Facts, _ *table.Item) string { return sourceOf(f).String() }},
+		property("?summary", field.OfEvent, func(f *Facts, _ *table.Item) bool {
 			return f.Type == event.PaymentSummary || !f.Unanswered && f.Entry.IsCaptureSummary()
 		}),
-		property("?total", OfEvent, func(f *Facts, _ *table.Item) bool { return !f.NoTotal }),
-		property("?age", OfEvent, func(f *Facts, _ *table.Item) bool { return f.Order.HasAge(f.Entry) }),
-		property("?customer", OfOrder, func(f *Facts, _ *table.Item) bool { return CustomerOf(f.Order) != "" }),
-		property("?price", OfItem, func(_ *Facts, item *table.Item) bool { return !itemPrice.isUnknown(item) }),
-		property("?margin", OfItem, func(_ *Facts, item *table.Item) bool { return !itemMargin.isUnknown(item) }),
-		property("?quantity", OfItem, func(_ *Facts, item *table.Item) bool { return item.Quantity > 0 }),
+		property("?total", field.OfEvent, func(f *Facts, _ *table.Item) bool { return !f.NoTotal }),
+		property("?age", field.OfEvent, func(f *Facts, _ *table.Item) bool { return f.Order.HasAge(f.Entry) }),
+		property("?customer", field.OfOrder, func(f *Facts, _ *table.Item) bool { return field.CustomerOf(f.Order) != "" }),
+		property("?price", field.OfItem, func(_ *Facts, item *table.Item) bool { return !item.NoPrice }),
+		property("?margin", field.OfItem, func(_ *Facts, item *table.Item) bool { return !item.NoPrice && item.HasCost }),
+		property("?quantity", field.OfItem, func(_ *Facts, item *table.Item) bool { return item.Quantity > 0 }),
 	}
-	add := func(fields map[string]textField, scope Scope, group string, applies func(*Facts) bool) {
-		for _, name := range slices.Sorted(maps.Keys(fields)) {
-			if !isShadowed(name) {
-				all = append(all, Field{name, scope, group, fields[name], applies})
-			}
+
+	// No index of orders stores a part of a card.
+	labels := slices.DeleteFunc(field.All(field.Metrics), func(f *field.Field) bool {
+		return !isLabel(f) || f.Name == field.BIN && !f.IsCustom
+	})
+	builtIn := len(labels) - len(event.Attributes())
+	slices.SortFunc(labels[:builtIn], func(a, b *field.Field) int {
+		return cmp.Or(cmp.Compare(rank(a), rank(b)), strings.Compare(a.Name, b.Name))
+	})
+	for _, f := range labels {
+		d := Field{Name: f.Name, Scope: f.Scope, of: f, get: f.Labelled()}
+		if f.Scope == field.OfEvent {
+			d.Group = f.On
 		}
-	}
-	add(orderFields, OfOrder, "", nil)
-	add(itemFields, OfItem, "", nil)
-	add(funnelFields, OfEvent, "funnel", func(f *Facts) bool { return f.Stage != "" })
-	add(cancelFields, OfEvent, "cancellations", func(f *Facts) bool { return f.Type == event.OrderCancelled })
-	add(paymentFields, OfEvent, "payments", func(f *Facts) bool { return f.Type.Stream() == "payments" })
-	add(shipmentFields, OfEvent, "shipments", func(f *Facts) bool { return f.Type.Stream() == "shipments" })
-	for _, a := range event.Attributes() {
-		all = append(all, Field{Name: a.Name,
-			get: func(f *Facts, _ *table.Item) string { return f.Order.Attribute(a.Name) }})
+		all = append(all, d)
 	}
 	return all
+}
+
+// rank sorts the labels of orders first, and then those of items, the funnel, and each stream.
+func rank(f *field.Field) int {
+	switch {
+	case f.Scope == field.OfOrder:
+		return -3
+	case f.Scope == field.OfItem:
+		return -2
+	case f.On == field.Funnel:
+		return -1
+	}
+	return int(f.On)
 }
 
 func sourceOf(f *Facts) source {
@@ -91,13 +89,13 @@ func sourceOf(f *Facts) source {
 // Test holds if a field has one of the values or, with Negate, none of them.
 type Test struct {
 	Name   string
-	Scope  Scope
+	Scope  field.Scope
 	Values []string
 	Negate bool
 }
 
 // Is returns the test that a field has one of the values. It shortens long values as labels do.
-func Is(name string, scope Scope, values ...string) Test {
+func Is(name string, scope field.Scope, values ...string) Test {
 	t := Test{Name: name, Scope: scope}
 	for _, v := range values {
 		t.Values = append(t.Values, LabelValue(v))
@@ -105,62 +103,64 @@ func Is(name string, scope Scope, values ...string) Test {
 	return t
 }
 
-// Tests returns what an event, its order and one of its items must pass to be counted under the given label values.
-// It is only for stored metrics that count rows (see CountsRows), and for labels that they have.
-func (m *Metric) Tests(where map[string][]string) []Test {
-	tests := []Test{Is("?on", OfEvent, m.source.on())}
-	if m.source.event == event.PaymentSummary {
-		tests[0] = Is("?summary", OfEvent, "true")
-	}
-	add := func(name string, negate bool, values ...string) {
-		t := Is(name, m.source.scopeOf(name), values...)
-		t.Negate = negate
-		tests = append(tests, t)
-	}
-	if m.source.each {
-		tests = append(tests, Test{Name: "?price", Scope: OfItem, Negate: true}) // any item passes, but one must exist
-	}
-	if c := m.where; c != nil {
-		add(c.field, c.negate, c.values...)
-	}
-	for name, values := range where {
-		if m.number == baseTotal && name == "currency" {
-			name = baseCurrencyField
-		}
-		add(name, false, values...)
-	}
-	switch {
-	case m.Kind == Distinct && countsCustomers("distinct("+m.Of+")"):
-		tests = append(tests, Is("?customer", OfOrder, "true"))
-	case m.Kind == Distinct:
-		add(m.Of, true, None)
-	case m.number == baseTotal:
-		add(baseTotalField, true, None)
-	case m.number == total:
-		tests = append(tests, Is("?total", OfEvent, "true"))
-	case m.number == age:
-		tests = append(tests, Is("?age", OfEvent, "true"))
-	case m.number == itemPrice:
-		tests = append(tests, Is("?price", OfItem, "true"))
-	case m.number == itemMargin:
-		tests = append(tests, Is("?margin", OfItem, "true"))
-	case m.Kind == Top && m.number == quantity:
-		tests = append(tests, Is("?quantity", OfItem, "true"))
-	}
-	return tests
+// properties has the test for whether a field that a metric adds up is known. An empty one always holds.
+var properties = map[string]Test{
+	"total": Is("?total", field.OfEvent, "true"), "order_age": Is("?age", field.OfEvent, "true"),
+	field.LineAmount: Is("?price", field.OfItem, "true"), "price": Is("?price", field.OfItem, "true"),
+	field.Margin: Is("?margin", field.OfItem, "true"), "quantity": {}, "amount": {},
 }
 
-// scopeOf returns the scope of the field that a label names on this source.
-func (s source) scopeOf(name string) Scope {
-	if isShadowed(name) {
-		return OfOrder
+// Tests returns what an event, its order and one of its items must pass to be counted under the given label values. It
+// is only for stored metrics that count rows (see CountsRows), and for labels that they have. It returns false if an
+// expression decides, which an index of orders can't evaluate.
+func (m *Metric) Tests(where map[string][]string) ([]Test, bool) {
+	tests := []Test{Is("?on", field.OfEvent, m.source.on())}
+	if m.source.event == event.PaymentSummary {
+		tests[0] = Is("?summary", field.OfEvent, "true")
 	}
-	if s.each && itemFields[name] != nil {
-		return OfItem
+	if m.source.each { // any item passes, but one must exist
+		tests = append(tests, Test{Name: "?price", Scope: field.OfItem, Negate: true})
 	}
-	s.each, s.sellers = false, false
-	if tables := s.fields(); len(tables) > 1 && tables[0][name] != nil {
-		return OfEvent
+
+	own, rest := m.Where()
+	tests = append(tests, own...)
+	for name, values := range where {
+		if m.isInBase && name == currencyLabel {
+			name = field.BaseCurrency
+		}
+		f := m.source.field(name)
+		if !isLabel(f) {
+			return nil, false
+		}
+		tests = append(tests, Is(name, f.Scope, values...))
 	}
-	return OfOrder
+
+	known, ok := m.testOfValue()
+	if known.Name != "" {
+		tests = append(tests, known)
+	}
+	return tests, ok && len(rest) == 0
+}
+
+// testOfValue returns the test for whether the metric's value is known, which has no name if it always is.
+func (m *Metric) testOfValue() (Test, bool) {
+	e := m.argument
+	switch {
+	case m.countsCustomers():
+		return Is("?customer", field.OfOrder, "true"), true
+	case m.Kind == Distinct && isLabel(m.entry.Binding):
+		return Test{m.Of, m.entry.Binding.Scope, []string{None}, true}, true
+	case m.Kind == Distinct:
+		return Test{}, false
+	case e == nil:
+		return Test{}, true
+	case e.Op != expr.OpField || e.Str == "total" && m.source.stream() != field.Orders:
+		return Test{}, false
+	case e.Binding.IsCustom:
+		return Test{e.Str, field.OfOrder, []string{None}, true}, m.Kind != Top
+	case m.Kind == Top:
+		return Is("?quantity", field.OfItem, "true"), e.Str == "quantity"
+	}
+	test, ok := properties[e.Str]
+	return test, ok
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
+	"weir/internal/domain/expr"
 	"weir/internal/domain/window"
 	"weir/internal/event"
 )
@@ -31,7 +32,7 @@ const Placeholder event.UnixMilli = 0
 
 // None stands for a label value that the event does not have; Other for the values of all rows beyond max_series.
 const (
-	None  = "(none)"
+	None  = expr.None
 	Other = "(other)"
 )
 

@@ -3,6 +3,7 @@ package metric
 import (
 	"slices"
 
+	"weir/internal/domain/field"
 	"weir/internal/domain/table"
 	"weir/internal/event"
 )
@@ -33,7 +34,7 @@ func (a *Accumulator) foldLines(b *bundle, f *Facts, sign int64) {
 	}
 	ofLine := *f
 	for _, l := range lines {
-		ofLine.lineAmount = l.AmountMinor
+		ofLine.LineAmount = l.AmountMinor
 		a.fold(b, &ofLine, l.Item, sign)
 	}
 }
@@ -52,7 +53,7 @@ func bySeller(lines []table.Line) (sellers []table.Line) {
 		sum := &sellers[i]
 		sum.AmountMinor += l.AmountMinor
 		sum.Item.Quantity += l.Item.Quantity
-		if amount, hasPrice := ItemAmount(l.Item); hasPrice {
+		if amount, hasPrice := field.ItemAmount(l.Item); hasPrice {
 			sum.Item.AmountMinor, sum.Item.NoPrice = sum.Item.AmountMinor+amount, false
 		}
 	}
@@ -64,7 +65,11 @@ func (m *Metric) ReadsCoverage() bool { return m.source.each && m.source.event.C
 
 // sharesOut reports whether the metric counts only an event's part of each line. Up to format 7, such a metric counted
 // the whole order for each event, so it has another hash now.
-func (m *Metric) sharesOut() bool { return m.ReadsCoverage() || m.number == lineAmount }
+func (m *Metric) sharesOut() bool { return m.ReadsCoverage() || m.sharesAmount() }
+
+func (m *Metric) sharesAmount() bool {
+	return m.source.each && m.source.stream() == field.Payments && m.meaning == "sum(amount)"
+}
 
 // Covered returns the types of events whose table.Coverage a metric reads.
 func (s *Set) Covered() []event.Type { return s.covered }

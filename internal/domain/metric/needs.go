@@ -1,10 +1,10 @@
 package metric
 
 import (
-	"regexp"
+	"cmp"
 	"slices"
-	"strings"
 
+	"weir/internal/domain/field"
 	"weir/internal/event"
 )
 
@@ -12,26 +12,16 @@ import (
 // event.Event.
 type Need struct{ Types, Fields []string }
 
-var (
-	valueFields = map[string][]string{
-		"sum(total)": {"total"}, "sum(" + baseTotalField + ")": {"total"}, "sum(amount)": {"amount"}, "sum(price*quantity)": {"items.price"},
-		"sum((price-cost)*quantity)": {"items.price"},
-	}
-	valueOf = regexp.MustCompile(`^(?:distinct|top)\((\w+)`)
-	// computed fields, and the event field that each needs, if any
-	computed = map[string]string{"on_time": "promised_at", "complete": "", "stage": "", "has_cost": "",
-		"customer": "customer_id", "product": "items.product_id", "card_brand": ""}
-)
-
 // Needs returns each metric's requirements, keyed by name. A ratio has the combined requirements of its parts. Labels
 // are optional, so they aren't included.
 func (d *Document) Needs() map[string]Need {
 	all := map[string]Need{}
 	for i := range d.Metrics {
-		if m := &d.Metrics[i]; m.Ratio == nil {
+		if m, _, err := compile(&d.Metrics[i]); err == nil && m.Kind != Ratio {
 			all[m.Name] = m.needs()
 		}
 	}
+
 	for _, m := range d.Metrics {
 		if m.Ratio == nil {
 			continue
@@ -46,41 +36,25 @@ func (d *Document) Needs() map[string]Need {
 	return all
 }
 
-func (d *Definition) needs() Need {
-	need := Need{Types: []string{d.On}, Fields: slices.Clone(valueFields[strings.ReplaceAll(d.Value, " ", "")])}
-	switch {
-	case d.On == "funnel":
-		need.Types = []string{event.OrderCreated.String()}
-	case d.On == unanswered:
-		need.Types = []string{event.PaymentAttempted.String()}
-	}
-	if d.Value == "quantiles(seconds since created)" {
-		need.Types = append(need.Types, event.OrderCreated.String())
-	}
-	if d.Each != "" {
+func (m *Metric) needs() Need {
+	need := Need{Types: []string{cmp.Or(m.source.event, event.OrderCreated).String()}}
+	if m.source.each && m.source.event.HasOrder() {
 		need.Fields = append(need.Fields, "items")
 	}
-	var names []string
-	if found := valueOf.FindStringSubmatch(d.Value); found != nil {
-		names = append(names, found[1])
+
+	fields := m.fieldsOf(m.counted())
+	if m.Session != nil {
+		fields = append(fields, m.source.field(m.Session.By))
 	}
-	if d.Session != nil {
-		names = append(names, d.Session.By)
-	}
-	if field, _, ok := strings.Cut(d.Where, " "); ok {
-		names = append(names, field)
-	}
-	for _, name := range names {
-		input, known := computed[name]
-		known = known && event.AttributeOf(name) == nil
-		switch {
-		case known && input == "":
-		case known:
-			need.Fields = append(need.Fields, input)
-		case d.Each != "" && event.IsField("items."+name):
-			need.Fields = append(need.Fields, "items."+name)
-		default:
-			need.Fields = append(need.Fields, eventField(name))
+	for _, f := range fields {
+		name := f.Needs()
+		if name == field.BaseTotal {
+			name = "total"
+		}
+		if _, isType := event.ParseType(name); isType && name != f.Name {
+			need.Types = append(need.Types, name)
+		} else if event.IsField(name) {
+			need.Fields = append(need.Fields, name)
 		}
 	}
 	return need.sorted()

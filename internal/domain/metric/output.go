@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
+	"weir/internal/domain/field"
 	"weir/internal/domain/window"
 	"weir/internal/event"
 	"weir/internal/lib/spelling"
@@ -108,7 +108,6 @@ func (s *Set) WithOutputs() *Set {
 // addOutputs compiles the document's outputs into a set of its metrics.
 func (d *Document) addOutputs(s *Set) (mistakes Mistakes) {
 	var hidden []*Metric
-	var attributes []string
 	for i := range d.Outputs {
 		o := &Output{OutputDefinition: d.Outputs[i]}
 		if field, err := o.compile(d, s); err != nil {
@@ -118,7 +117,6 @@ func (d *Document) addOutputs(s *Set) (mistakes Mistakes) {
 		s.published = append(s.published, o)
 		if o.ID != "" {
 			hidden = append(hidden, o.Slots...)
-			attributes = append(attributes, (&Definition{Labels: o.Labels}).attributes()...)
 		}
 	}
 	if len(hidden) == 0 {
@@ -128,7 +126,7 @@ func (d *Document) addOutputs(s *Set) (mistakes Mistakes) {
 	s.withOutputs = sync.OnceValue(func() *Set { // later, because the caller has yet to set the revision
 		all := &Set{Revision: s.Revision, At: s.At, metrics: slices.Concat(s.metrics, hidden)}
 		all = all.Only(func(*Metric) bool { return true })
-		all.attributes, all.published = slices.Concat(s.attributes, attributes), s.published
+		all.published = s.published
 		return all
 	})
 	return mistakes
@@ -224,7 +222,7 @@ func (o *Output) compileValues(d *Document, s *Set) (field string, err error) {
 	}
 	var read []*Metric
 	for _, name := range o.Metrics {
-		m := s.byName[name]
+		m := s.Lookup(name)
 		if m == nil {
 			return "metrics", fmt.Errorf("there is no windowed metric %q%s; see `weir metrics list`",
 				name, spelling.Suggest(name, s.stored()))
@@ -238,7 +236,7 @@ func (o *Output) compileValues(d *Document, s *Set) (field string, err error) {
 		}
 		o.Values = append(o.Values, v)
 	}
-	if field, err := o.compileLabels(d, read); err != nil {
+	if field, err := o.compileLabels(read); err != nil {
 		return field, err
 	}
 
@@ -258,8 +256,8 @@ func (o *Output) compileValues(d *Document, s *Set) (field string, err error) {
 		}
 	}
 	o.Windows.Retention = max(o.Windows.Size, (&Set{metrics: read}).keepLike(o.Windows.Window))
-	o.shape, err = shapeOf(o.Labels, "output")
-	return "by", err
+	o.shape = shapeOf(o.Labels, "output")
+	return "", nil
 }
 
 func termsOf(parts []Part) (terms []OutputTerm) {
@@ -270,16 +268,15 @@ func termsOf(parts []Part) (terms []OutputTerm) {
 }
 
 // compileLabels sets the output's labels, given the stored metrics that it reads.
-func (o *Output) compileLabels(d *Document, read []*Metric) (field string, err error) {
+func (o *Output) compileLabels(read []*Metric) (field string, err error) {
 	for _, label := range o.By {
 		if isPersonal(label) {
 			return "by", personalInWindows(label)
 		}
 	}
-	isInBase := func(m *Metric) bool { return strings.Contains(d.Metrics[d.find(m.Name)].Value, baseTotalField) }
 	o.Labels = slices.Clone(o.By)
 	for _, m := range read {
-		if isInBase(m) != isInBase(read[0]) {
+		if m.isInBase != read[0].isInBase {
 			return "metrics", fmt.Errorf("only one of %s and %s is in the base currency, so they can't "+
 				"share a record; use two outputs", read[0].Name, m.Name)
 		}
@@ -291,7 +288,7 @@ func (o *Output) compileLabels(d *Document, read []*Metric) (field string, err e
 	return "", nil
 }
 
-func isPersonal(label string) bool { return event.PrivacyOf(eventField(label)) == event.Personal }
+func isPersonal(label string) bool { return event.PrivacyOf(field.InputOf(label)) == event.Personal }
 
 func personalInWindows(label string) error {
 	fix := "send orders with personal: true instead"
@@ -317,9 +314,13 @@ func (o *Output) addSlot(def Definition, p Part) (field string, err error) {
 		return "by", fmt.Errorf("the ratio selects its terms by %s, so it can't be split by that label", p.Label)
 	}
 
-	def.Labels = slices.Clone(o.Labels)
+	declared := def.Labels
+	def.Labels = nil
+	for _, name := range o.Labels {
+		def.Labels = append(def.Labels, declared.find(name))
+	}
 	if p.Label != "" {
-		def.Labels = append(def.Labels, p.Label)
+		def.Labels = append(def.Labels, declared.find(p.Label))
 	}
 	def.Windows = []WindowDefinition{{o.Window, window.FormatSpan(o.Windows.Size)}}
 	def.Began, def.Former = o.Began, nil
@@ -327,6 +328,7 @@ func (o *Output) addSlot(def Definition, p Part) (field string, err error) {
 	if err != nil {
 		return "by", err
 	}
+	m.average = nil
 	m.Name = fmt.Sprintf("%s.%d", cmp.Or(o.ID, o.Name), len(o.Slots))
 	m.Windows[0].Retention = hiddenKeep
 	m.feed = &feed{output: o, slot: len(o.Slots), selects: p.Value}

@@ -3,6 +3,7 @@ package metric
 import (
 	"fmt"
 
+	"weir/internal/domain/field"
 	"weir/internal/domain/window"
 	"weir/internal/event"
 )
@@ -20,7 +21,7 @@ type plan struct {
 type bundle struct {
 	index    int
 	metrics  []*Metric
-	labels   []textField
+	labels   []field.TextFunc
 	where    *condition
 	source   source
 	windows  []Window
@@ -36,11 +37,12 @@ func (s *Set) bundle() {
 			continue
 		}
 		s.noteCovered(m)
+		s.noteReads(m)
 		where := ""
 		if m.where != nil {
 			where = m.where.text
 		}
-		id := fmt.Sprint(m.source, where, m.Labels, m.Windows, m.number == baseTotal)
+		id := fmt.Sprint(m.source, where, m.Labels, m.Windows, m.currency(), m.computedText())
 		if m.Session != nil {
 			id = m.Name
 		}

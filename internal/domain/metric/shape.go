@@ -2,13 +2,12 @@ package metric
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/cespare/xxhash/v2"
 
+	"weir/internal/domain/field"
 	"weir/internal/domain/table"
-	"weir/internal/event"
 )
 
 // Shape identifies the metric definition under which a row or delta was counted. Storing it with the data keeps rows
@@ -16,31 +15,21 @@ import (
 //
 // Rows written by older versions have the zero Shape. History supplies the real one.
 type Shape struct {
-	Labels  uint64 // one byte per label, lowest byte first: its index in labelNames
+	Labels  uint64 // one byte per label, lowest byte first: its field.Field.Label
 	Meaning uint32 // hash of what is counted and how; never 0
-	Own     string // comma-separated names of the labels that are custom fields, in order
+	Own     string // comma-separated names of the labels that are custom fields or computed, in order
 }
 
-// ownLabel is the label number shared by all custom fields. Their names are in Shape.Own.
+// ownLabel is the label number shared by all custom fields and computed labels. Their names are in Shape.Own.
 const ownLabel = 0xff
 
-// labelNames assigns each label a number, its index. The numbers are stored in rows, so only ever append to this list.
-var labelNames = []string{
-	"", "region", "country", "channel", "category", "customer_id", "coupon", "currency", "method", "decline_code", "carrier", "on_time",
-	"cancel_reason", "product_id", "seller_id", "stage", "complete",
-	"has_cost", "decline_reason", "dispute_reason", "dispute_outcome", "payment_terms", "origin", "card_brand",
-	"product", "store", binLabel,
-}
-
 // shapeOf returns the shape of a metric with the given labels and meaning.
-func shapeOf(labels []string, meaning string) (Shape, error) {
+func shapeOf(labels []string, meaning string) Shape {
 	s := Shape{Meaning: hashOf(meaning)}
 	for i, name := range labels {
-		n := slices.Index(labelNames, name)
+		n := field.LabelNumber(name)
 		switch {
-		case n > 0 && !isShadowed(name):
-		case event.AttributeOf(name) == nil:
-			return s, fmt.Errorf("label %s has no number in labelNames", name)
+		case n > 0:
 		case s.Own == "":
 			n, s.Own = ownLabel, name
 		default:
@@ -48,7 +37,7 @@ func shapeOf(labels []string, meaning string) (Shape, error) {
 		}
 		s.Labels |= uint64(n) << (8 * i)
 	}
-	return s, nil
+	return s
 }
 
 // hashOf returns a nonzero hash of text.
@@ -92,8 +81,8 @@ func (s Shape) index(name string) int {
 		n, is := int(s.Labels>>(8*i)&0xff), ""
 		if n == ownLabel {
 			is, own, _ = strings.Cut(own, ",")
-		} else if n < len(labelNames) {
-			is = labelNames[n]
+		} else {
+			is = field.LabelName(uint8(n))
 		}
 		if is == name {
 			return i

@@ -1,9 +1,7 @@
 package metric
 
 import (
-	"maps"
-	"slices"
-
+	"weir/internal/domain/field"
 	"weir/internal/event"
 )
 
@@ -11,6 +9,7 @@ import (
 type Source struct {
 	On, Each string // values of the definition's "on" and "each" keys
 	Labels   []string
+	Fields   []*field.Field // all that expressions can read
 }
 
 // Sources returns everything that metrics can count.
@@ -29,16 +28,7 @@ func Sources() []Source {
 	}
 	out := make([]Source, len(all))
 	for i, s := range all {
-		labels := map[string]bool{}
-		for _, fields := range s.fields() {
-			for name := range fields {
-				labels[name] = true
-			}
-		}
-		for _, a := range event.Attributes() {
-			labels[a.Name] = true
-		}
-		out[i] = Source{On: s.on(), Each: s.eachOf(), Labels: slices.Sorted(maps.Keys(labels))}
+		out[i] = Source{On: s.on(), Each: s.eachOf(), Labels: s.labels(), Fields: s.fields()}
 	}
 	return out
 }

@@ -1,8 +1,6 @@
 package metric
 
 import (
-	"cmp"
-
 	"weir/internal/domain/table"
 	"weir/internal/event"
 )
@@ -24,20 +22,4 @@ func CountedEvents(o *table.Order, add func(*Facts)) {
 			add(&f)
 		}
 	}
-}
-
-// CustomerOf returns the order's customer id or, for a guest, the hash of the email address.
-func CustomerOf(o *table.Order) string { return cmp.Or(o.CustomerId, o.EmailHash) }
-
-// ItemAmount returns an item's price times its quantity, and whether that is known.
-func ItemAmount(item *table.Item) (int64, bool) {
-	return itemPrice.of(nil, item), !itemPrice.isUnknown(item)
-}
-
-// ItemCost returns what all units of an item cost the shop, and whether that is known.
-func ItemCost(item *table.Item) (int64, bool) { return itemCost(item), item.HasCost }
-
-// ItemMargin returns an item's amount less its cost, and whether both are known.
-func ItemMargin(item *table.Item) (int64, bool) {
-	return itemMargin.of(nil, item), !itemMargin.isUnknown(item)
 }

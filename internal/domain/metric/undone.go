@@ -50,20 +50,13 @@ func absorb[K comparable](times *map[K]int64, key K, sign int64) bool {
 }
 
 // absorb is like the function absorb, for what facts contribute to a metric.
-func (u *undone) absorb(m *Metric, f *Facts, item *table.Item, sign int64) bool {
+func (u *undone) absorb(kind Kind, c sample, sign int64) bool {
 	if sign > 0 && len(u.times) == 0 {
 		return false
 	}
-
-	var c sample
-	if m.Kind != Distinct {
-		c.number = m.number.of(f, item)
-	}
-	if m.Kind != Quantiles {
-		c.text = strings.Clone(m.text(f, item)) // the order's row goes back to its pool
-	}
-	u.kind = m.Kind
-	return m.Kind == Top && c.number <= 0 || absorb(&u.times, c, sign)
+	u.kind = kind
+	c.text = strings.Clone(c.text) // the order's row goes back to its pool
+	return absorb(&u.times, c, sign)
 }
 
 func (u *undone) merge(other *undone) {

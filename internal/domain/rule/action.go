@@ -215,8 +215,8 @@ func (c *compiler) findSubjects() {
 	}
 	for _, kind := range kinds {
 		c.set.subjects = append(c.set.subjects, subject{kind, c.keyOf(kind)})
-		if alias := keyField(kind).alias; alias != nil { // lists and earlier alerts may have it
-			c.set.subjects = append(c.set.subjects, subject{kind, alias})
+		if alias := keyField(kind).Alias; alias != nil { // lists and earlier alerts may have it
+			c.set.subjects = append(c.set.subjects, subject{kind, ofEvent(alias)})
 		}
 	}
 }

@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	"weir/internal/domain/enrich"
+	"weir/internal/domain/expr"
+	"weir/internal/domain/field"
 	"weir/internal/domain/table"
 	"weir/internal/event"
 )
@@ -16,23 +18,25 @@ const approxName = "approx"
 
 // approx checks a conversion, and replaces its second argument with the exchange rate. The rate is a value of the
 // event, so it travels to the entity if the amount is a feature.
-func (c *checker) approx(e *expr) (*expr, error) {
-	if len(e.kids) != 2 || e.kids[0].typ != Money || !e.kids[1].isLiteral() || e.kids[1].typ != Text {
-		return nil, fault(e.at, `approx requires an amount of money and a currency, as in approx(total, "EUR")`)
+func (c *checker) approx(e *node) (*node, error) {
+	if len(e.Kids) != 2 || e.Kids[0].Type != Money || !e.Kids[1].IsLiteral() || e.Kids[1].Type != Text {
+		return nil, expr.Errorf(e.At, `approx requires an amount of money and a currency, as in approx(total, "EUR")`)
 	}
-	to, err := event.ParseConstant("currency", e.kids[1].str)
+	to, err := event.ParseConstant("currency", e.Kids[1].Str)
 	if err != nil {
-		return nil, fault(e.kids[1].at, "%v", err)
+		return nil, expr.Errorf(e.Kids[1].At, "%v", err)
 	}
-	rate := &field{typ: Number, on: ofAll, num: func(f *frame) (float64, bool) { return f.rateTo(to) }}
-	e.kids[1] = &expr{op: opField, typ: Number, str: "currency", text: e.kids[1].text, at: e.kids[1].at, field: rate}
-	e.op, e.typ, e.str, e.kind = opApprox, Number, to, e.kids[0].kind
+	rate := &field.Field{Type: Number, On: field.AnyOrder,
+		Fraction: func(f *Facts, _ *table.Item) (float64, bool) { return exchangeRate(frameOf(f), to) }}
+	e.Kids[1] = &node{Op: expr.OpField, Type: Number, Str: "currency", Sign: to, Text: e.Kids[1].Text, At: e.Kids[1].At,
+		Binding: binding{field: rate}}
+	e.Op, e.Type, e.Str, e.Binding.kind = opApprox, Number, to, e.Kids[0].Binding.kind
 	return e, nil
 }
 
 // approx compiles a conversion. It rounds to minor units, so that an amount at a threshold equals that threshold.
-func (m *maker) approx(e *expr) numFn {
-	amount, rate, unit := m.num(e.kids[0]), m.num(e.kids[1]), minorPerMajor(e.str)
+func (m *maker) approx(e *node) numFn {
+	amount, rate, unit := m.Number(e.Kids[0]), m.Number(e.Kids[1]), minorPerMajor(e.Str)
 	return func(f *frame) (float64, bool) {
 		minor, ok := amount(f)
 		if !ok {
@@ -45,7 +49,7 @@ func (m *maker) approx(e *expr) numFn {
 
 func minorPerMajor(currency string) float64 {
 	digits, _ := event.Exponent(currency)
-	return pow10(digits)
+	return math.Pow10(digits)
 }
 
 // cachedRate is the last result of exchangeRate, with its arguments.
@@ -74,7 +78,7 @@ func exchangeRate(f *frame, to string) (rate float64, known bool) {
 	if rate, known = configuredRate(f.facts.Order, f.currency, to); known {
 		return rate, true
 	}
-	from := enrich.PerEuro(f.currency) * pow10(f.digits)
+	from := enrich.PerEuro(f.currency) * math.Pow10(f.digits)
 	if from == 0 {
 		return 0, false
 	}
@@ -97,19 +101,19 @@ func configuredRate(o *table.Order, from, to string) (rate float64, known bool) 
 }
 
 // approxCurrency returns the currency of a number that is a converted amount, or "" for any other expression.
-func (e *expr) approxCurrency() string {
-	switch e.op {
+func approxCurrency(e *node) string {
+	switch e.Op {
 	case opApprox:
-		return e.str
+		return e.Str
 	case opReading:
-		if value := e.reading.series.value; value != nil && e.reading.Agg != Count && e.reading.Agg != Distinct {
-			return value.approxCurrency()
+		if value := e.Binding.reading.series.value; value != nil && e.Binding.reading.Agg != Count && e.Binding.reading.Agg != Distinct {
+			return approxCurrency(value)
 		}
-	case opNegate, opCall:
-		return e.kids[0].approxCurrency()
-	case opArith:
-		l, r := e.kids[0].approxCurrency(), e.kids[1].approxCurrency()
-		if isRatio := e.sign == "/" && r != ""; !isRatio && e.typ == Number {
+	case expr.OpNegate, expr.OpCall:
+		return approxCurrency(e.Kids[0])
+	case expr.OpArith:
+		l, r := approxCurrency(e.Kids[0]), approxCurrency(e.Kids[1])
+		if isRatio := e.Sign == "/" && r != ""; !isRatio && e.Type == Number {
 			return cmp.Or(l, r)
 		}
 	}

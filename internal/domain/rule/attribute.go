@@ -1,47 +1,17 @@
 package rule
 
 import (
-	"maps"
 	"slices"
-	"strconv"
 
+	"weir/internal/domain/expr"
+	"weir/internal/domain/field"
 	"weir/internal/domain/table"
-	"weir/internal/event"
 )
 
-// fieldOf looks up a built-in or custom field by name.
-func fieldOf(name string) (f field, known bool) {
-	f, known = fields[name]
-	a := event.AttributeOf(name)
-	if a == nil || known && !f.unreserved {
-		return f, known
-	}
-	f = field{typ: Text, on: ofAnything, own: true}
-	value := func(f *Facts) string { return f.Order.Attribute(name) }
-	switch a.Type {
-	case event.AttributeNumber:
-		f.typ, f.num = Number, func(f *frame) (float64, bool) {
-			return event.ParseNumber(value(f.facts))
-		}
-	case event.AttributeBool:
-		f.typ, f.num = Bool, func(f *frame) (float64, bool) {
-			yes, err := strconv.ParseBool(value(f.facts))
-			if yes {
-				return 1, err == nil
-			}
-			return 0, err == nil
-		}
-	default:
-		f.text = value
-	}
-	return f, true
-}
-
 // allFields returns the sorted names of all built-in and custom fields.
-func allFields() []string {
-	names := slices.Collect(maps.Keys(fields))
-	for _, a := range event.Attributes() {
-		names = append(names, a.Name)
+func allFields() (names []string) {
+	for _, f := range field.All(field.Rules) {
+		names = append(names, f.Name)
 	}
 	slices.Sort(names)
 	return slices.Compact(names)
@@ -49,15 +19,10 @@ func allFields() []string {
 
 // IsReserved reports whether the rule language already uses the name, in which case a custom field can't have it.
 func IsReserved(name string) bool {
-	_, isFunction := functions[name]
+	_, isFunction := expr.Functions[name]
 	_, isFeature := aggs[name]
-	return isReservedField(name) || isFunction || isFeature || slices.Contains(keyKinds, name) ||
-		slices.Contains(operatorWords, name) || slices.Contains([]string{"all", "previous", "true", "false", "nil", "let"}, name)
-}
-
-func isReservedField(name string) bool {
-	f, known := fields[name]
-	return known && !f.unreserved
+	return field.IsReserved(field.Rules, name) || isFunction || isFeature || slices.Contains(keyKinds, name) ||
+		expr.IsOperator(name) || slices.Contains([]string{"all", "previous", "true", "false", "nil", "let"}, name)
 }
 
 // ReadsAttributes reports whether any rule or feature uses a custom field.

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"weir/internal/domain/field"
 	"weir/internal/domain/table"
 	"weir/internal/event"
 	"weir/internal/testkit/eventtest"
@@ -49,7 +50,7 @@ func TestConditionsOnCustomFields(t *testing.T) {
 		`loyal > 1`:       "cannot be compared",
 		`bank == "Japan"`: "not a country code",
 	} {
-		_, err := (&checker{b: newBuilder(Defaults{}), on: ofOrders, types: []string{"order.created"}}).typed(condition, Bool)
+		_, err := (&checker{b: newBuilder(Defaults{}), on: field.Orders, types: []string{"order.created"}}).typed(condition, Bool)
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", condition, err, want)
 		}

@@ -1,11 +1,15 @@
 package rule
 
+import (
+	"weir/internal/domain/expr"
+)
+
 // TakesLowerBound reports whether the part can be decided while its k-th reading is warming. A count over a partly
 // covered window can only be too low, so if it is already over a limit, the true count is too.
 func (p *Part) TakesLowerBound(k int) bool { return p.lowerBounds&(1<<k) != 0 }
 
 // findLowerBounds notes the readings that only rise with more history, and whose rise only helps the conditions.
-func (p *Part) findLowerBounds(conditions []*expr, m *maker) {
+func (p *Part) findLowerBounds(conditions []*node, m *maker) {
 	var helps, harms uint64
 	for _, e := range conditions {
 		eachReading(e, 1, func(r *reading, direction int) {
@@ -23,38 +27,38 @@ func (p *Part) findLowerBounds(conditions []*expr, m *maker) {
 func (r *reading) onlyRises() bool {
 	if r.Agg == Sum { // amounts aren't negative, but expressions and the shop's own fields may be
 		v := r.series.value
-		return v.op == opField && v.typ == Money && !v.field.own
+		return v.Op == expr.OpField && v.Type == Money && !v.Binding.field.IsCustom
 	}
 	return r.Agg == Count || r.Agg == Distinct || r.Agg == Rate || r.Agg == Max || r.Agg == SinceFirst
 }
 
 // eachReading visits the readings of an expression. The direction is 1 where a higher value helps the condition to
 // hold, -1 where it harms, and 0 where it may do either.
-func eachReading(e *expr, direction int, visit func(r *reading, direction int)) {
-	if e.op == opReading {
-		visit(e.reading, direction)
+func eachReading(e *node, direction int, visit func(r *reading, direction int)) {
+	if e.Op == opReading {
+		visit(e.Binding.reading, direction)
 		return
 	}
-	for i, kid := range e.kids {
-		eachReading(kid, direction*e.slope(i), visit)
+	for i, kid := range e.Kids {
+		eachReading(kid, direction*slope(e, i), visit)
 	}
 }
 
 // slope returns 1 if the expression rises with its i-th operand, -1 if it falls, and otherwise 0.
-func (e *expr) slope(i int) int {
-	isBinary := e.op == opCompare || e.op == opArith
+func slope(e *node, i int) int {
+	isBinary := e.Op == expr.OpCompare || e.Op == expr.OpArith
 	switch {
-	case e.op == opAnd || e.op == opOr || isBinary && e.sign == "+":
+	case e.Op == expr.OpAnd || e.Op == expr.OpOr || isBinary && e.Sign == "+":
 		return 1
-	case e.op == opNot || e.op == opNegate:
+	case e.Op == expr.OpNot || e.Op == expr.OpNegate:
 		return -1
 	case !isBinary:
 		return 0
-	case e.sign == ">" || e.sign == ">=" || e.sign == "-":
+	case e.Sign == ">" || e.Sign == ">=" || e.Sign == "-":
 		return 1 - 2*i
-	case e.sign == "<" || e.sign == "<=":
+	case e.Sign == "<" || e.Sign == "<=":
 		return 2*i - 1
-	case (e.sign == "*" || e.sign == "/" && i == 0) && e.kids[1-i].op == opLiteral && e.kids[1-i].num > 0:
+	case (e.Sign == "*" || e.Sign == "/" && i == 0) && e.Kids[1-i].Op == expr.OpLiteral && e.Kids[1-i].Num > 0:
 		return 1
 	}
 	return 0

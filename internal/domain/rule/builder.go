@@ -12,6 +12,8 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
+	"weir/internal/domain/expr"
+	"weir/internal/domain/field"
 	"weir/internal/domain/window"
 	"weir/internal/event"
 )
@@ -24,7 +26,7 @@ type builder struct {
 	lists    map[string]*list
 	formed   map[formedList]*list
 	models   map[string]*Model // nil for one that has an error
-	kinds    map[string]*expr  // nil for those of keyKinds
+	kinds    map[string]*node  // nil for those of keyKinds
 	series   map[uint32]*seriesSpec
 	problems Problems
 	warnings Problems // see Set.Warnings
@@ -44,14 +46,14 @@ type seriesSpec struct {
 	Series
 	kind  string
 	types []string
-	where *expr
-	value *expr
+	where *node
+	value *node
 	kept  bool // something reads it
 }
 
 func newBuilder(d Defaults) *builder {
 	b := &builder{defaults: d, cap: cmp.Or(d.Cap, defaultCap), features: map[string]*feature{}, lists: map[string]*list{}, formed: map[formedList]*list{},
-		kinds: map[string]*expr{}, series: map[uint32]*seriesSpec{}, models: map[string]*Model{}}
+		kinds: map[string]*node{}, series: map[uint32]*seriesSpec{}, models: map[string]*Model{}}
 	for _, k := range keyKinds {
 		b.kinds[k] = nil
 	}
@@ -80,9 +82,9 @@ func (b *builder) problem(at source, name, key string, err error) {
 
 func problemAt(at source, name, key string, err error) Problem {
 	offset := 0
-	var f *faultAt
+	var f *expr.Error
 	if errors.As(err, &f) {
-		offset = f.at
+		offset = f.At
 	}
 	return at.problem(name, key, offset, "%s: %v", key, err)
 }
@@ -95,7 +97,7 @@ func (b *builder) addFeature(def *FeatureDefinition) {
 		fail("name", errors.New("use only lowercase letters, digits and _, starting with a letter"))
 		return
 	}
-	if isReservedField(def.Name) || b.features[def.Name] != nil || aggs[def.Name].result != NoType {
+	if field.IsReserved(field.Rules, def.Name) || b.features[def.Name] != nil || aggs[def.Name].result != NoType {
 		fail("name", errors.New("already used by a field, feature or function; choose another name"))
 		return
 	}
@@ -186,8 +188,8 @@ func (b *builder) key(c *checker, def *FeatureDefinition) (string, error) {
 	if !nameText.MatchString(def.Kind) || slices.Contains(keyKinds, def.Kind) || def.Kind == "payment" {
 		return "", errors.New(`a key that is an expression requires "kind", a new name for the entities it identifies`)
 	}
-	if before, ok := b.kinds[def.Kind]; ok && before.text != e.text {
-		return "", fmt.Errorf("kind %s is already used for a different key: %s", def.Kind, before.text)
+	if before, ok := b.kinds[def.Kind]; ok && before.Text != e.Text {
+		return "", fmt.Errorf("kind %s is already used for a different key: %s", def.Kind, before.Text)
 	}
 	b.kinds[def.Kind] = e
 	return def.Kind, nil
@@ -197,7 +199,7 @@ var errLabel = errors.New("rules see labels only as order.labelled_fraud, in the
 
 var errSetup = errors.New("rules see the saving of a card as payment.attempted or payment.failed, with saves_card")
 
-func checkTypes(names []string) (on streams, err error) {
+func checkTypes(names []string) (on field.Streams, err error) {
 	if len(names) == 0 {
 		return 0, errors.New("expected at least one event type, such as order.created")
 	}
@@ -212,7 +214,7 @@ func checkTypes(names []string) (on streams, err error) {
 		if t.IsSetup() {
 			return 0, errSetup
 		}
-		on |= streamsOf(t)
+		on |= field.StreamOf(t)
 	}
 	return on, nil
 }
@@ -239,12 +241,12 @@ func (b *builder) reading(spec readingSpec) (*reading, error) {
 	r := &reading{kind: spec.kind, Reading: Reading{Agg: a.agg, Window: spec.window, Previous: spec.previous, Quantile: spec.quantile, Result: a.result}}
 	typ := NoType
 	if spec.value != nil {
-		typ = spec.value.typ
+		typ = spec.value.Type
 	}
 	switch a.agg {
 	case Sum, Mean, Stddev, Min, Max, Percentile:
 		if typ != Number && typ != Money && typ != Duration {
-			return nil, fmt.Errorf("%s requires a number, amount or duration, but %s is %s", spec.agg, spec.value.text, typ)
+			return nil, fmt.Errorf("%s requires a number, amount or duration, but %s is %s", spec.agg, spec.value.Text, typ)
 		}
 		r.Result = typ
 	case Last:
@@ -286,21 +288,21 @@ func (b *builder) seriesOf(spec readingSpec, typ ValueType) *seriesSpec {
 	types := slices.Compact(slices.Sorted(slices.Values(spec.types)))
 	text := strings.Join(types, ", ") + " by " + spec.kind
 	if spec.value != nil {
-		text = spec.value.text + " of " + text
+		text = spec.value.Text + " of " + text
 	}
 	if spec.where != nil {
-		text += " where " + spec.where.text
+		text += " where " + spec.where.Text
 	}
 	identity := fmt.Sprintf("%s|%d|%d|%d", text, typ, spec.method, spec.step)
 	if key := b.kinds[spec.kind]; key != nil {
-		identity += "|" + key.text
+		identity += "|" + key.Text
 	}
 	id := uint32(xxhash.Sum64String(identity))
 	s := b.series[id]
 	if s == nil {
 		s = &seriesSpec{kind: spec.kind, types: types, where: spec.where, value: spec.value,
 			Series: Series{ID: id, Text: text, Type: typ, Method: spec.method, Step: spec.step, Horizon: -1}}
-		s.ReadsSession = spec.where.readsSession() || spec.value.readsSession() || b.kinds[spec.kind].readsSession()
+		s.ReadsSession = readsSession(spec.where) || readsSession(spec.value) || readsSession(b.kinds[spec.kind])
 		b.series[id] = s
 	}
 	s.Cap = max(s.Cap, cmp.Or(spec.cap, b.cap))

@@ -1,71 +1,75 @@
 package rule
 
-import "slices"
+import (
+	"slices"
+
+	"weir/internal/domain/expr"
+)
 
 // clause is one alternative of a rule: all its conditions hold. Each condition is over the event alone or over one kind of entity.
-type clause []*expr
+type clause []*node
 
 const maxClauses = 8
 
 // nnf moves not down to where it is no longer one: Kleene's logic keeps De Morgan's laws.
-func nnf(e *expr, negate bool) *expr {
-	switch e.op {
-	case opNot:
-		return nnf(e.kids[0], !negate)
-	case opAnd, opOr:
+func nnf(e *node, negate bool) *node {
+	switch e.Op {
+	case expr.OpNot:
+		return nnf(e.Kids[0], !negate)
+	case expr.OpAnd, expr.OpOr:
 		c := *e
-		c.kids = []*expr{nnf(e.kids[0], negate), nnf(e.kids[1], negate)}
+		c.Kids = []*node{nnf(e.Kids[0], negate), nnf(e.Kids[1], negate)}
 		if negate {
-			c.op = opAnd + opOr - e.op
-			c.text = "not (" + e.text + ")"
+			c.Op = expr.OpAnd + expr.OpOr - e.Op
+			c.Text = "not (" + e.Text + ")"
 		}
 		return &c
 	}
 	if !negate {
 		return e
 	}
-	if opposite := opposites[e.sign]; opposite != "" && (e.op == opCompare || e.op == opIn) {
+	if opposite := opposites[e.Sign]; opposite != "" && (e.Op == expr.OpCompare || e.Op == expr.OpIn) {
 		c := *e
-		c.sign = opposite
-		c.text = e.kids[0].text + " " + opposite + " " + e.kids[1].text
+		c.Sign = opposite
+		c.Text = e.Kids[0].Text + " " + opposite + " " + e.Kids[1].Text
 		return &c
 	}
-	return &expr{op: opNot, typ: Bool, kind: e.kind, kids: []*expr{e}, text: "not " + e.text, at: e.at,
-		isUncited: e.isUncited}
+	return &node{Op: expr.OpNot, Type: Bool, Kids: []*node{e}, Text: "not " + e.Text, At: e.At,
+		Binding: binding{kind: e.Binding.kind, isUncited: e.Binding.isUncited}}
 }
 
 // unlessKnown makes of a negated exception one that holds where the event doesn't tell: an order without a coupon has
 // none that is excepted. Features keep their unknown values, because they may still be warming.
-func unlessKnown(e *expr) *expr {
+func unlessKnown(e *node) *node {
 	c := *e
 	switch {
-	case e.op == opAnd || e.op == opOr:
-		c.kids = []*expr{unlessKnown(e.kids[0]), unlessKnown(e.kids[1])}
-	case e.kind == "":
-		c.orUnknown = true
+	case e.Op == expr.OpAnd || e.Op == expr.OpOr:
+		c.Kids = []*node{unlessKnown(e.Kids[0]), unlessKnown(e.Kids[1])}
+	case e.Binding.kind == "":
+		c.Binding.orUnknown = true
 	}
 	return &c
 }
 
-var opposites = map[string]string{"==": "!=", "!=": "==", "<": ">=", ">=": "<", ">": "<=", "<=": ">", "in": signNotIn, signNotIn: "in"}
+var opposites = map[string]string{"==": "!=", "!=": "==", "<": ">=", ">=": "<", ">": "<=", "<=": ">", "in": expr.NotIn, expr.NotIn: "in"}
 
-func clausesOfBoth(e *expr) (l, r []clause, err error) {
-	if l, err = clauses(e.kids[0]); err == nil {
-		r, err = clauses(e.kids[1])
+func clausesOfBoth(e *node) (l, r []clause, err error) {
+	if l, err = clauses(e.Kids[0]); err == nil {
+		r, err = clauses(e.Kids[1])
 	}
 	return l, r, err
 }
 
 // clauses splits a condition in negation normal form into alternatives.
-func clauses(e *expr) ([]clause, error) {
+func clauses(e *node) ([]clause, error) {
 	switch {
-	case e.op == opAnd:
+	case e.Op == expr.OpAnd:
 		l, r, err := clausesOfBoth(e)
 		if err != nil {
 			return nil, err
 		}
 		if len(l)*len(r) > maxClauses {
-			return nil, fault(e.at, "condition expands to %d alternatives across entity kinds (maximum %d); "+
+			return nil, expr.Errorf(e.At, "condition expands to %d alternatives across entity kinds (maximum %d); "+
 				"split it into several rules", len(l)*len(r), maxClauses)
 		}
 		var out []clause
@@ -75,13 +79,13 @@ func clauses(e *expr) ([]clause, error) {
 			}
 		}
 		return out, nil
-	case e.op == opOr && (e.kind == manyKinds || mixed(e) || isModelKind(e.kind) && hasFields(e)):
+	case e.Op == expr.OpOr && (e.Binding.kind == manyKinds || mixed(e) || isModelKind(e.Binding.kind) && hasFields(e)):
 		l, r, err := clausesOfBoth(e)
 		if err != nil {
 			return nil, err
 		}
 		if len(l)+len(r) > maxClauses {
-			return nil, fault(e.at, "condition has %d alternatives across entity kinds (maximum %d); "+
+			return nil, expr.Errorf(e.At, "condition has %d alternatives across entity kinds (maximum %d); "+
 				"split it into several rules", len(l)+len(r), maxClauses)
 		}
 		return append(l, r...), nil
@@ -91,16 +95,16 @@ func clauses(e *expr) ([]clause, error) {
 
 // mixed reports whether one side of an or is the event's alone and the other an entity's: as alternatives, the event's side needs no
 // entity at all.
-func mixed(e *expr) bool { return (e.kids[0].kind == "") != (e.kids[1].kind == "") }
+func mixed(e *node) bool { return (e.Kids[0].Binding.kind == "") != (e.Kids[1].Binding.kind == "") }
 
 // hasFields reports whether an expression reads the event.
-func hasFields(e *expr) bool { return e.op == opField || slices.ContainsFunc(e.kids, hasFields) }
+func hasFields(e *node) bool { return e.Op == expr.OpField || slices.ContainsFunc(e.Kids, hasFields) }
 
 // kindsOf are the kinds of entities that a clause asks, in the order in which it does.
 func (c clause) kinds() (kinds []string) {
 	for _, e := range c {
-		if e.kind != "" && !slices.Contains(kinds, e.kind) {
-			kinds = append(kinds, e.kind)
+		if e.Binding.kind != "" && !slices.Contains(kinds, e.Binding.kind) {
+			kinds = append(kinds, e.Binding.kind)
 		}
 	}
 	return kinds
@@ -127,9 +131,9 @@ func defaultEntity(alternatives []clause, orderless bool) string {
 	return "order"
 }
 
-func (c clause) of(kind string) (units []*expr) {
+func (c clause) of(kind string) (units []*node) {
 	for _, e := range c {
-		if e.kind == kind {
+		if e.Binding.kind == kind {
 			units = append(units, e)
 		}
 	}

@@ -12,6 +12,8 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"weir/internal/domain/assessment"
+	"weir/internal/domain/expr"
+	"weir/internal/domain/field"
 	"weir/internal/domain/window"
 )
 
@@ -206,10 +208,10 @@ func (c *compiler) condition(r *Rule, def *Definition, fail func(string, error))
 			fail("unless", err)
 			return
 		}
-		cond = &expr{op: opAnd, typ: Bool, kids: []*expr{cond, unlessKnown(nnf(unless, true))}}
+		cond = &node{Op: expr.OpAnd, Type: Bool, Kids: []*node{cond, unlessKnown(nnf(unless, true))}}
 	}
 	r.on, r.condition = types, cond
-	r.readsObjections = r.BeforePayment() && cond.readsObjections()
+	r.readsObjections = r.BeforePayment() && readsObjections(cond)
 	alternatives, err := clauses(cond)
 	if err != nil {
 		fail(key, err)
@@ -219,7 +221,7 @@ func (c *compiler) condition(r *Rule, def *Definition, fail func(string, error))
 }
 
 // mainCondition returns what a rule looks for, without its exceptions, and the key under which that is written.
-func (c *compiler) mainCondition(r *Rule, def *Definition, check *checker) (key string, cond *expr, err error) {
+func (c *compiler) mainCondition(r *Rule, def *Definition, check *checker) (key string, cond *node, err error) {
 	if def.isSurge() {
 		check.kind, check.readsModels = "", false // exceptions and bands can use only fields
 		return c.surgeCondition(r, def)
@@ -242,7 +244,7 @@ func (c *compiler) mainCondition(r *Rule, def *Definition, check *checker) (key 
 }
 
 func (c *compiler) clausesOf(r *Rule, def *Definition, check *checker, types []string, alternatives []clause, fail func(string, error)) {
-	orderless := check.on&^ofAll != 0
+	orderless := check.on&^field.AnyOrder != 0
 	if r.Entity == "" {
 		r.Entity = defaultEntity(alternatives, orderless)
 	}
@@ -258,13 +260,13 @@ func (c *compiler) clausesOf(r *Rule, def *Definition, check *checker, types []s
 		switch {
 		case err != nil:
 			fail(key, err)
-		case e.kind == manyKinds:
-			fail(key, fault(e.at, "a band can only use features of one entity kind"))
+		case e.Binding.kind == manyKinds:
+			fail(key, expr.Errorf(e.At, "a band can only use features of one entity kind"))
 		case d.Score <= int(r.Score) || d.Score > 100:
 			fail(fmt.Sprintf("bands.%d.score", i),
 				fmt.Errorf("%d must be higher than the rule's score of %d and at most 100", d.Score, r.Score))
-		case e.kind != "" && !slices.ContainsFunc(alternatives, func(a clause) bool { return slices.Contains(a.kinds(), e.kind) }):
-			fail(key, fault(e.at, "a band can only use %s features if the rule's condition does", e.kind))
+		case e.Binding.kind != "" && !slices.ContainsFunc(alternatives, func(a clause) bool { return slices.Contains(a.kinds(), e.Binding.kind) }):
+			fail(key, expr.Errorf(e.At, "a band can only use %s features if the rule's condition does", e.Binding.kind))
 		default:
 			bands = append(bands, &bandExpr{band{score: int64(d.Score), reason: d.Reason}, nnf(e, false)})
 		}
@@ -299,7 +301,7 @@ func (c *compiler) clausesOf(r *Rule, def *Definition, check *checker, types []s
 
 type bandExpr struct {
 	band
-	e *expr
+	e *node
 }
 
 // hashOf is over everything that decides whether a rule matches and whom it is about.
@@ -310,7 +312,7 @@ func hashOf(r *Rule, def *Definition, types []string, alternatives []clause) uin
 	for _, a := range alternatives {
 		write("or")
 		for _, e := range a {
-			write(e.text)
+			write(e.Text)
 			for _, text := range readingTexts(e) {
 				write(text)
 			}
@@ -322,14 +324,14 @@ func hashOf(r *Rule, def *Definition, types []string, alternatives []clause) uin
 	return uint32(h.Sum64())
 }
 
-func readingTexts(e *expr) (all []string) {
-	if e.op == opReading {
-		all = append(all, e.reading.Text)
+func readingTexts(e *node) (all []string) {
+	if e.Op == opReading {
+		all = append(all, e.Binding.reading.Text)
 	}
-	if e.op == opModel {
-		all = append(all, fmt.Sprint(e.kind, " ", e.model.Hash))
+	if e.Op == opModel {
+		all = append(all, fmt.Sprint(e.Binding.kind, " ", e.Binding.model.Hash))
 	}
-	for _, k := range e.kids {
+	for _, k := range e.Kids {
 		all = append(all, readingTexts(k)...)
 	}
 	return all

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"weir/internal/domain/expr"
+	"weir/internal/domain/field"
 	"weir/internal/domain/table"
 	"weir/internal/event"
 )
@@ -97,15 +99,15 @@ func union(all ...gaps) gaps {
 // coverer finds what the events of a sample lack. Its methods that take a frame return the gaps of that event. With a
 // nil frame, they return what no event in the sample has.
 type coverer struct {
-	keys    map[string]*expr
+	keys    map[string]*node
 	weights []int                     // by order: how many alike it stands for
 	created []int                     // the orders that have an order.created
 	events  map[string][]sampledEvent // by type, as rules see them
 	feeds   map[*seriesSpec]gaps      // caches feed()
 	known   map[string]bool           // caches whether any event has a field
 
-	has     func(fieldUse, *field, *frame) bool
-	onField func(fieldUse, *field) // if set, it is called for each field that is looked for
+	has     func(fieldUse, *field.Field, *frame) bool
+	onField func(fieldUse, *field.Field) // if set, it is called for each field that is looked for
 }
 
 type sampledEvent struct {
@@ -115,7 +117,7 @@ type sampledEvent struct {
 
 func (s *Set) newCoverer() *coverer {
 	return &coverer{keys: s.keys, events: map[string][]sampledEvent{}, feeds: map[*seriesSpec]gaps{},
-		known: map[string]bool{}, has: func(_ fieldUse, of *field, f *frame) bool { return of.isIn(f) }}
+		known: map[string]bool{}, has: func(_ fieldUse, of *field.Field, f *frame) bool { return isIn(of, f) }}
 }
 
 // addOrder returns the number of a new order in the sample.
@@ -132,7 +134,7 @@ func eachFrame(id string, o *table.Order, fn func(event.Type, *frame)) {
 	for _, e := range o.Entries {
 		as := func(t event.Type) {
 			f := &frame{facts: &Facts{Type: t, At: event.UnixMilli(e.AtMs), OrderID: id, Order: o, Entry: e}}
-			f.currency = currencyOf(f.facts)
+			f.currency = f.facts.Currency()
 			f.digits, _ = event.Exponent(f.currency)
 			fn(t, f)
 		}
@@ -218,57 +220,57 @@ func hasOrder(typeName string) bool {
 }
 
 // condition returns the gaps that keep a condition in negation normal form from being true.
-func (c *coverer) condition(e *expr, f *frame) gaps {
+func (c *coverer) condition(e *node, f *frame) gaps {
 	switch {
-	case e == nil, e.orUnknown:
+	case e == nil, e.Binding.orUnknown:
 		return nil
-	case e.op == opAnd:
-		return union(c.condition(e.kids[0], f), c.condition(e.kids[1], f))
-	case e.op == opOr:
-		return closer(c.condition(e.kids[0], f), c.condition(e.kids[1], f))
-	case e.op == opNot && e.kids[0].op == opCall, holdsWithoutEvents(e): // the call is known()
-		return c.key(e.kind, f)
-	case e.op == opCall && e.kids[0].op == opField: // known() ignores a term's default
-		return c.field(e.kids[0].str, e.kids[0].field, f)
-	case e.op == opCall:
-		return c.value(e.kids[0], f)
+	case e.Op == expr.OpAnd:
+		return union(c.condition(e.Kids[0], f), c.condition(e.Kids[1], f))
+	case e.Op == expr.OpOr:
+		return closer(c.condition(e.Kids[0], f), c.condition(e.Kids[1], f))
+	case e.Op == expr.OpNot && e.Kids[0].Op == expr.OpCall, holdsWithoutEvents(e): // the call is known()
+		return c.key(e.Binding.kind, f)
+	case e.Op == expr.OpCall && e.Kids[0].Op == expr.OpField: // known() ignores a term's default
+		return c.field(e.Kids[0].Str, e.Kids[0].Binding.field, f)
+	case e.Op == expr.OpCall:
+		return c.value(e.Kids[0], f)
 	}
 	return c.value(e, f)
 }
 
 // holdsWithoutEvents reports whether a comparison of a feature with a constant is true for an empty window, as in
 // count(1h) < 3.
-func holdsWithoutEvents(e *expr) bool {
-	if e.op != opCompare || !slices.ContainsFunc(e.kids, (*expr).isLiteral) {
+func holdsWithoutEvents(e *node) bool {
+	if e.Op != expr.OpCompare || !slices.ContainsFunc(e.Kids, (*node).IsLiteral) {
 		return false
 	}
 	m := &maker{local: func(*reading) int { return 0 }}
-	return slices.ContainsFunc(e.kids, isZeroWhenEmpty) &&
-		m.cond(e)(&frame{currency: "EUR", digits: 2, readings: []Value{{Known: true}}}) == True
+	return slices.ContainsFunc(e.Kids, isZeroWhenEmpty) &&
+		m.Condition(e)(&frame{currency: "EUR", digits: 2, readings: []Value{{Known: true}}}) == True
 }
 
 // isZeroWhenEmpty reports whether an expression is a feature that is 0, and not unknown, without any events.
-func isZeroWhenEmpty(e *expr) bool {
-	return e.op == opReading && slices.Contains([]Agg{Count, Sum, Distinct, Rate}, e.reading.Agg)
+func isZeroWhenEmpty(e *node) bool {
+	return e.Op == opReading && slices.Contains([]Agg{Count, Sum, Distinct, Rate}, e.Binding.reading.Agg)
 }
 
 // value returns the gaps that make a value unknown.
-func (c *coverer) value(e *expr, f *frame) (all gaps) {
+func (c *coverer) value(e *node, f *frame) (all gaps) {
 	switch {
-	case e == nil, e.op == opField && e.field.otherwise != "":
+	case e == nil, e.Op == expr.OpField && e.Binding.field.Otherwise != "":
 		return nil
-	case e.op == opField:
-		return c.field(e.str, e.field, f)
-	case e.op == opReading:
-		return union(c.key(e.reading.kind, f), c.feed(e.reading.series))
-	case e.op == opArith && e.sign == "-" && isZeroWhenEmpty(e.kids[1]): // subtracting nothing works too
-		return union(c.value(e.kids[0], f), c.key(e.kids[1].reading.kind, f))
-	case e.op == opArith && e.sign == "+" && isZeroWhenEmpty(e.kids[1]): // either term can make the sum large
-		return union(closer(c.value(e.kids[0], f), c.value(e.kids[1], f)), c.key(e.kids[1].reading.kind, f))
-	case e.op == opAnd, e.op == opOr, e.op == opCall && e.typ == Bool: // these can be known even if a part isn't
+	case e.Op == expr.OpField:
+		return c.field(e.Str, e.Binding.field, f)
+	case e.Op == opReading:
+		return union(c.key(e.Binding.reading.kind, f), c.feed(e.Binding.reading.series))
+	case e.Op == expr.OpArith && e.Sign == "-" && isZeroWhenEmpty(e.Kids[1]): // subtracting nothing works too
+		return union(c.value(e.Kids[0], f), c.key(e.Kids[1].Binding.reading.kind, f))
+	case e.Op == expr.OpArith && e.Sign == "+" && isZeroWhenEmpty(e.Kids[1]): // either term can make the sum large
+		return union(closer(c.value(e.Kids[0], f), c.value(e.Kids[1], f)), c.key(e.Kids[1].Binding.reading.kind, f))
+	case e.Op == expr.OpAnd, e.Op == expr.OpOr, e.Op == expr.OpCall && e.Type == Bool: // these can be known even if a part isn't
 		return nil
 	}
-	for _, k := range e.kids {
+	for _, k := range e.Kids {
 		all = union(all, c.value(k, f))
 	}
 	return all
@@ -281,9 +283,9 @@ func (c *coverer) key(kind string, f *frame) gaps {
 	}
 	key := keyField(kind)
 	if isMulti(kind) {
-		key.text = func(f *Facts) string { return strings.Join(multiKeys(kind, f.Order), " ") }
+		key.Text = func(f *Facts, _ *table.Item) string { return strings.Join(multiKeys(kind, f.Order), " ") }
 	}
-	if key.text == nil {
+	if key.Text == nil {
 		return nil
 	}
 	return c.lookFor(fieldUse{kind, true}, &key, f)
@@ -294,7 +296,7 @@ func (c *coverer) feed(s *seriesSpec) gaps {
 	if g, ok := c.feeds[s]; ok || slices.Contains(s.types, event.OrderLabelledFraud.String()) { // weir derives it
 		return g
 	}
-	var where *expr
+	var where *node
 	if s.where != nil {
 		where = nnf(s.where, false)
 	}
@@ -315,20 +317,23 @@ func (c *coverer) feed(s *seriesSpec) gaps {
 	return g
 }
 
-func (c *coverer) field(name string, of *field, f *frame) gaps {
+func (c *coverer) field(name string, of *field.Field, f *frame) gaps {
 	return c.lookFor(fieldUse{name: name}, of, f)
 }
 
 // isIn reports whether an event has the field.
-func (d *field) isIn(f *frame) bool {
-	if d.text != nil {
-		return d.text(f.facts) != ""
+func isIn(of *field.Field, f *frame) bool {
+	switch {
+	case of.Scope == field.OfItem:
+		return itemOrAll(of.Text)(f.facts, nil) != ""
+	case of.Text != nil:
+		return of.Text(f.facts, nil) != ""
 	}
-	_, known := d.num(f)
+	_, known := of.Number()(f.facts, nil)
 	return known
 }
 
-func (c *coverer) lookFor(use fieldUse, of *field, f *frame) gaps {
+func (c *coverer) lookFor(use fieldUse, of *field.Field, f *frame) gaps {
 	if c.onField != nil {
 		c.onField(use, of)
 	}
@@ -342,14 +347,10 @@ func (c *coverer) lookFor(use fieldUse, of *field, f *frame) gaps {
 	if f == nil && c.known[name] || f != nil && c.has(use, of, f) {
 		return nil
 	}
-	return gaps{cmp.Or(derivedFields[name], eventFields[name], name)}
-}
-
-// derivedFields maps further names in the rule language to the event field or type that they are computed from.
-var derivedFields = map[string]string{
-	"client.network": "client.ip", "order_country": "country", "top_price": "items.price",
-	"order_age": "order.created", "order_created_at": "order.created", "order_cards": "card.fingerprint",
-	"order.cash_value": "items.price",
+	if of := field.OfRules(name); of != nil {
+		return gaps{of.Needs()}
+	}
+	return gaps{inputOf(name)}
 }
 
 // milestoneTypes maps the milestones to the event types that reach them.
@@ -383,6 +384,6 @@ func (c *coverer) orderRule(r *orderRule) Coverage {
 	}) {
 		silent = gaps{awaited.eventType()}
 	}
-	needed := fields[needs]
-	return c.cover([]string{trigger}, func(f *frame) gaps { return union(silent, c.field(needs, &needed, f)) })
+	needed := field.BuiltInOfRules(needs)
+	return c.cover([]string{trigger}, func(f *frame) gaps { return union(silent, c.field(needs, needed, f)) })
 }

@@ -4,39 +4,34 @@ import (
 	"cmp"
 	"math"
 	"slices"
-	"strings"
 
+	"weir/internal/domain/expr"
+	"weir/internal/domain/field"
 	"weir/internal/domain/table"
 )
 
 type (
-	numFn  func(*frame) (float64, bool)
-	textFn func(*frame) (string, bool)
-	condFn func(*frame) Tri
+	numFn  = expr.NumberFunc[*frame]
+	textFn = expr.TextFunc[*frame]
+	condFn = expr.ConditionFunc[*frame]
 )
-
-func truth(b bool) Tri {
-	if b {
-		return True
-	}
-	return False
-}
 
 // maker compiles expressions to closures. Where an event is evaluated hoist is nil; where an entity answers, what only the event can
 // tell is an operand that came with the gate, and hoist gives its place.
 type maker struct {
-	hoist func(*expr) int
+	hoist func(*node) int
 	local func(*reading) int
 
 	shared sharedConditions // may be nil, and must be if hoist is set
 }
 
 // carried reports whether e comes with the gate.
-func (m *maker) carried(e *expr) bool {
-	return m.hoist != nil && e.kind == "" && !e.isConstant() && e.op != opList
+func (m *maker) carried(e *node) bool {
+	return m.hoist != nil && e.Binding.kind == "" && !e.IsConstant() && e.Op != expr.OpList
 }
 
-func (m *maker) num(e *expr) numFn {
+// Number implements expr.Compiler.
+func (m *maker) Number(e *node) numFn {
 	if m.carried(e) {
 		i := m.hoist(e)
 		return func(f *frame) (float64, bool) {
@@ -47,85 +42,38 @@ func (m *maker) num(e *expr) numFn {
 			return o.Number(), o.Kind != table.OperandUnknown
 		}
 	}
-	switch e.op {
-	case opLiteral:
-		if e.typ == Money {
-			return moneyLiteral(e.dec)
-		}
-		n := e.num
-		return func(*frame) (float64, bool) { return n, true }
-	case opField:
-		return e.field.num
-	case opReading:
-		i := m.local(e.reading)
-		return func(f *frame) (float64, bool) { return f.readings[i].Num, f.readings[i].Known }
-	case opModel:
-		return func(f *frame) (float64, bool) { return f.readings[0].Num, f.readings[0].Known }
-	case opNegate:
-		k := m.num(e.kids[0])
-		return func(f *frame) (float64, bool) { n, ok := k(f); return -n, ok }
-	case opArith:
-		return m.arith(e)
-	case opApprox:
-		return m.approx(e)
-	case opCall:
-		k, apply := m.num(e.kids[0]), functions[e.sign].number
+	switch {
+	case e.IsLiteral() && e.Type == Money:
+		minor := e.MinorUnits()
 		return func(f *frame) (float64, bool) {
-			n, ok := k(f)
-			return apply(n), ok
+			if f.currency == "" || f.digits >= len(minor) {
+				return 0, false
+			}
+			return minor[f.digits], true
 		}
+	case e.Op == expr.OpField && e.Sign != "": // the rate of approx, which the frame remembers
+		to := e.Sign
+		return func(f *frame) (float64, bool) { return f.rateTo(to) }
+	case e.Op == expr.OpField:
+		return numberOf(e.Binding.field)
+	case e.Op == opReading:
+		i := m.local(e.Binding.reading)
+		return func(f *frame) (float64, bool) { return f.readings[i].Num, f.readings[i].Known }
+	case e.Op == opModel:
+		return func(f *frame) (float64, bool) { return f.readings[0].Num, f.readings[0].Known }
+	case e.Op == opApprox:
+		return m.approx(e)
 	}
-	return func(*frame) (float64, bool) { return 0, false }
+	return expr.CompileNumber[binding, *frame](m, e)
 }
 
-// moneyLiteral is an amount written in major units, in the minor units of the event's currency.
-func moneyLiteral(d decimal) numFn {
-	var by [5]float64 // by digits of the currency
-	for digits := range by {
-		if digits >= d.scale {
-			by[digits] = float64(d.mantissa) * pow10(digits-d.scale)
-		} else {
-			by[digits] = float64(d.mantissa) / pow10(d.scale-digits)
-		}
-	}
-	return func(f *frame) (float64, bool) {
-		if f.currency == "" || f.digits >= len(by) {
-			return 0, false
-		}
-		return by[f.digits], true
-	}
+func numberOf(of *field.Field) numFn {
+	get := of.Number()
+	return func(f *frame) (float64, bool) { return get(f.facts, nil) }
 }
 
-func (m *maker) arith(e *expr) numFn {
-	l, r := m.num(e.kids[0]), m.num(e.kids[1])
-	var do func(a, b float64) float64
-	switch e.sign {
-	case "+":
-		do = func(a, b float64) float64 { return a + b }
-	case "-":
-		do = func(a, b float64) float64 { return a - b }
-	case "*":
-		do = func(a, b float64) float64 { return a * b }
-	case "/":
-		do = func(a, b float64) float64 { return a / b }
-	default:
-		do = math.Mod
-	}
-	return func(f *frame) (float64, bool) {
-		a, ok := l(f)
-		if !ok {
-			return 0, false
-		}
-		b, ok := r(f)
-		if !ok {
-			return 0, false
-		}
-		n := do(a, b)
-		return n, !math.IsNaN(n) && !math.IsInf(n, 0) // a division by zero is unknown
-	}
-}
-
-func (m *maker) text(e *expr) textFn {
+// Text implements expr.Compiler.
+func (m *maker) Text(e *node) textFn {
 	if m.carried(e) {
 		i := m.hoist(e)
 		return func(f *frame) (string, bool) {
@@ -135,55 +83,37 @@ func (m *maker) text(e *expr) textFn {
 			return f.operands[i].Text, f.operands[i].Kind == table.OperandText
 		}
 	}
-	switch e.op {
-	case opLiteral:
-		s := e.str
-		return func(*frame) (string, bool) { return s, true }
-	case opField:
-		get := e.field.text
-		if ofItem := e.field.item; ofItem != nil {
-			return func(f *frame) (string, bool) {
-				s := ofItem(f.item)
-				if f.item == nil {
-					s = get(f.facts)
-				}
-				return s, s != ""
-			}
-		}
-		if otherwise := e.field.otherwise; otherwise != "" {
-			return func(f *frame) (string, bool) { return cmp.Or(get(f.facts), otherwise), true }
-		}
-		return func(f *frame) (string, bool) { s := get(f.facts); return s, s != "" }
+	switch e.Op {
+	case expr.OpField:
+		return textOf(e.Binding.field)
 	case opReading:
-		i := m.local(e.reading)
+		i := m.local(e.Binding.reading)
 		return func(f *frame) (string, bool) { return f.readings[i].Text, f.readings[i].Known }
-	case opArith:
-		l, r := m.text(e.kids[0]), m.text(e.kids[1])
-		return func(f *frame) (string, bool) {
-			a, ok := l(f)
-			if !ok {
-				return "", false
-			}
-			b, ok := r(f)
-			return a + b, ok
-		}
-	case opCall:
-		k, apply := m.text(e.kids[0]), functions[e.sign].text
-		return func(f *frame) (string, bool) {
-			s, ok := k(f)
-			return apply(s), ok
-		}
 	}
-	return func(*frame) (string, bool) { return "", false }
+	return expr.CompileText[binding, *frame](m, e)
+}
+
+func textOf(of *field.Field) textFn {
+	get := of.Text
+	switch {
+	case of.Scope == field.OfItem:
+		get = itemOrAll(get)
+	case of.Otherwise != "":
+		return func(f *frame) (string, bool) { return cmp.Or(get(f.facts, nil), of.Otherwise), true }
+	}
+	return func(f *frame) (string, bool) {
+		s := get(f.facts, f.item)
+		return s, s != ""
+	}
 }
 
 // packed makes a text comparable with one that was read from an entity.
-func (m *maker) packed(e *expr) textFn {
-	t := m.text(e)
+func (m *maker) packed(e *node) textFn {
+	t := m.Text(e)
 	switch {
-	case e.op == opReading:
+	case e.Op == opReading:
 		return t
-	case e.kind == "":
+	case e.Binding.kind == "":
 		return func(f *frame) (string, bool) {
 			s, ok := t(f)
 			if hash := clippedHash(s); hash != "" {
@@ -201,198 +131,93 @@ func (m *maker) packed(e *expr) textFn {
 	}
 }
 
-func (m *maker) cond(e *expr) condFn {
+// Condition implements expr.Compiler.
+func (m *maker) Condition(e *node) condFn {
 	if m.shared != nil {
 		return m.shared.of(e, m.compileCond)
 	}
 	return m.compileCond(e)
 }
 
-func (m *maker) compileCond(e *expr) condFn {
+func (m *maker) compileCond(e *node) condFn {
 	if m.carried(e) {
 		i := m.hoist(e)
 		return func(f *frame) Tri {
 			if i >= len(f.operands) || f.operands[i].Kind == table.OperandUnknown {
 				return Unknown
 			}
-			return truth(f.operands[i].Bits != 0)
+			return expr.TruthOf(f.operands[i].Bits != 0)
 		}
 	}
-	if e.orUnknown {
+	if e.Binding.orUnknown {
 		only := *e
-		only.orUnknown = false
+		only.Binding.orUnknown = false
 		k := m.compileCond(&only)
-		return func(f *frame) Tri { return truth(k(f) != False) }
+		return func(f *frame) Tri { return expr.TruthOf(k(f) != False) }
 	}
 	if comparesItems(e) {
 		k := m.overItems(e)
 		return func(f *frame) Tri { t, _ := k(f); return t }
 	}
-	switch e.op {
-	case opLiteral:
-		v := truth(e.flag)
-		return func(*frame) Tri { return v }
-	case opAnd:
-		l, r := m.cond(e.kids[0]), m.cond(e.kids[1])
-		return func(f *frame) Tri {
-			a := l(f)
-			if a == False {
-				return False
-			}
-			return min(a, r(f))
-		}
-	case opOr:
-		l, r := m.cond(e.kids[0]), m.cond(e.kids[1])
-		return func(f *frame) Tri {
-			a := l(f)
-			if a == True {
-				return True
-			}
-			return max(a, r(f))
-		}
-	case opNot:
-		k := m.cond(e.kids[0])
-		return func(f *frame) Tri { return -k(f) }
-	case opCompare:
-		if e.kids[0].typ == Text {
-			return m.compareTexts(e)
-		}
-		return m.compareNumbers(e)
-	case opIn:
+
+	switch {
+	case e.Op == expr.OpIn:
 		return m.in(e)
-	case opField:
-		get := e.field.num
-		return func(f *frame) Tri {
-			n, ok := get(f)
-			if !ok {
-				return Unknown
-			}
-			return truth(n != 0)
-		}
-	case opCall: // known
-		return m.known(e.kids[0])
+	case e.Op == expr.OpCompare && e.Kids[0].Type == Text:
+		return m.compareTexts(e)
+	case e.Op == expr.OpCall && hasDefault(e.Kids[0]): // known(): a default says nothing about what the shop has sent
+		get := e.Kids[0].Binding.field.Text
+		return func(f *frame) Tri { return expr.TruthOf(get(f.facts, nil) != "") }
 	}
-	return func(*frame) Tri { return Unknown }
+	return expr.CompileCondition[binding, *frame](m, e)
 }
 
-func (m *maker) known(e *expr) condFn {
-	if e.op == opField && e.field.otherwise != "" { // a default says nothing about what the shop has sent
-		get := e.field.text
-		return func(f *frame) Tri { return truth(get(f.facts) != "") }
-	}
-	switch e.typ {
-	case Text:
-		k := m.text(e)
-		return func(f *frame) Tri { _, ok := k(f); return truth(ok) }
-	case Bool:
-		k := m.cond(e)
-		return func(f *frame) Tri { return truth(k(f) != Unknown) }
-	}
-	k := m.num(e)
-	return func(f *frame) Tri { _, ok := k(f); return truth(ok) }
-}
+func hasDefault(e *node) bool { return e.Op == expr.OpField && e.Binding.field.Otherwise != "" }
 
-func (m *maker) compareNumbers(e *expr) condFn {
-	if e.kids[0].typ == Bool {
-		l, r := m.cond(e.kids[0]), m.cond(e.kids[1])
-		same := e.sign == "=="
-		return func(f *frame) Tri {
-			a, b := l(f), r(f)
-			if a == Unknown || b == Unknown {
-				return Unknown
-			}
-			return truth((a == b) == same)
-		}
+func (m *maker) compareTexts(e *node) condFn {
+	if e.ComparesParts() {
+		return expr.CompileCondition[binding, *frame](m, e)
 	}
-	l, r := m.num(e.kids[0]), m.num(e.kids[1])
-	var holds func(a, b float64) bool
-	switch e.sign {
-	case "==":
-		holds = func(a, b float64) bool { return a == b }
-	case "!=":
-		holds = func(a, b float64) bool { return a != b }
-	case "<":
-		holds = func(a, b float64) bool { return a < b }
-	case "<=":
-		holds = func(a, b float64) bool { return a <= b }
-	case ">":
-		holds = func(a, b float64) bool { return a > b }
-	default:
-		holds = func(a, b float64) bool { return a >= b }
-	}
-	return compare(l, r, holds)
-}
 
-func (m *maker) compareTexts(e *expr) condFn {
-	l, r := m.text(e.kids[0]), m.text(e.kids[1])
-	if e.kind != "" {
-		l, r = m.packed(e.kids[0]), m.packed(e.kids[1])
+	l, r := m.Text(e.Kids[0]), m.Text(e.Kids[1])
+	if hasFeature(e) {
+		l, r = m.packed(e.Kids[0]), m.packed(e.Kids[1])
 	}
-	if e.sign == "==" || e.sign == "!=" {
-		l, r = orAlias(l, e.kids[0], e.kids[1]), orAlias(r, e.kids[1], e.kids[0])
+	l, r = orAlias(l, e.Kids[0], e.Kids[1]), orAlias(r, e.Kids[1], e.Kids[0])
+	equal := equality(e)
+	if e.Sign == "!=" {
+		return expr.Compare(l, r, func(a, b string) bool { return !equal(a, b) })
 	}
-	var holds func(a, b string) bool
-	switch e.sign {
-	case "==":
-		holds = equality(e)
-	case "!=":
-		equal := equality(e)
-		holds = func(a, b string) bool { return !equal(a, b) }
-	case "contains":
-		holds = strings.Contains
-	case "startsWith":
-		holds = strings.HasPrefix
-	case "endsWith":
-		holds = strings.HasSuffix
-	default:
-		re := e.re
-		holds = func(a, _ string) bool { return re.MatchString(a) }
-	}
-	return compare(l, r, holds)
+	return expr.Compare(l, r, equal)
 }
 
 // aliasOf returns the alias of a field, or nil if the expression isn't a field that has one.
-func aliasOf(e *expr) func(*Facts) string {
-	if e.op != opField {
+func aliasOf(e *node) field.TextFunc {
+	if e.Op != expr.OpField {
 		return nil
 	}
-	return e.field.alias
+	return e.Binding.field.Alias
 }
 
 // orAlias makes a field equal to the constant that it is compared with, if that constant is its alias.
-func orAlias(value textFn, of, constant *expr) textFn {
+func orAlias(value textFn, of, constant *node) textFn {
 	alias := aliasOf(of)
-	if alias == nil || !constant.isLiteral() || constant.str == "" {
+	if alias == nil || !constant.IsLiteral() || constant.Str == "" {
 		return value
 	}
 	return func(f *frame) (string, bool) {
-		if alias(f.facts) == constant.str {
-			return constant.str, true
+		if alias(f.facts, nil) == constant.Str {
+			return constant.Str, true
 		}
 		return value(f)
 	}
 }
 
-// compare is unknown as soon as one side is.
-func compare[T any](l, r func(*frame) (T, bool), holds func(a, b T) bool) condFn {
-	return func(f *frame) Tri {
-		a, ok := l(f)
-		if !ok {
-			return Unknown
-		}
-		b, ok := r(f)
-		if !ok {
-			return Unknown
-		}
-		return truth(holds(a, b))
-	}
-}
-
-func (m *maker) in(e *expr) condFn {
-	yes := truth(e.sign != signNotIn)
-	l := e.kids[1].list
-	if e.kids[0].typ == Number {
-		n := m.num(e.kids[0])
+func (m *maker) in(e *node) condFn {
+	yes := expr.TruthOf(e.Sign != expr.NotIn)
+	l := e.Kids[1].Binding.list
+	if e.Kids[0].Type == Number {
+		n := m.Number(e.Kids[0])
 		return func(f *frame) Tri {
 			v, ok := n(f)
 			switch {
@@ -404,13 +229,13 @@ func (m *maker) in(e *expr) condFn {
 			return -yes
 		}
 	}
-	t, alias := m.text(e.kids[0]), aliasOf(e.kids[0])
-	if e.kind != "" {
+	t, alias := m.Text(e.Kids[0]), aliasOf(e.Kids[0])
+	if e.Binding.kind != "" {
 		known := &list{texts: map[string]int64{}}
 		for s := range l.texts {
 			known.texts[table.UnpackText(table.PackText(s))] = 0
 		}
-		l, t = known, m.packed(e.kids[0])
+		l, t = known, m.packed(e.Kids[0])
 	}
 	return func(f *frame) Tri {
 		s, ok := t(f)
@@ -419,7 +244,7 @@ func (m *maker) in(e *expr) condFn {
 			return Unknown
 		case l.has(s, f.at()):
 			return yes
-		case alias != nil && alias(f.facts) != "" && l.has(alias(f.facts), f.at()):
+		case alias != nil && alias(f.facts, nil) != "" && l.has(alias(f.facts, nil), f.at()):
 			return yes
 		}
 		return -yes
@@ -433,18 +258,15 @@ func (f *frame) at() int64 {
 	return int64(f.facts.At)
 }
 
-// signNotIn is the sign of a negated in.
-const signNotIn = "not in"
-
 // operandFn evaluates what a gate carries.
 type operandFn func(*frame) table.Operand
 
-func (m *maker) operand(e *expr) operandFn {
+func (m *maker) operand(e *node) operandFn {
 	kind := map[ValueType]table.OperandKind{Number: table.OperandNumber, Money: table.OperandMoney, Text: table.OperandText, Bool: table.OperandBool,
-		Time: table.OperandTime, Duration: table.OperandDuration}[e.typ]
-	switch e.typ {
+		Time: table.OperandTime, Duration: table.OperandDuration}[e.Type]
+	switch e.Type {
 	case Text:
-		t := m.text(e)
+		t := m.Text(e)
 		return func(f *frame) table.Operand {
 			s, ok := t(f)
 			if !ok {
@@ -453,7 +275,7 @@ func (m *maker) operand(e *expr) operandFn {
 			return table.Operand{Kind: kind, Text: Clip(s)}
 		}
 	case Bool:
-		c := m.cond(e)
+		c := m.Condition(e)
 		return func(f *frame) table.Operand {
 			switch c(f) {
 			case True:
@@ -464,7 +286,7 @@ func (m *maker) operand(e *expr) operandFn {
 			return table.Operand{}
 		}
 	}
-	n := m.num(e)
+	n := m.Number(e)
 	return func(f *frame) table.Operand {
 		v, ok := n(f)
 		if !ok {

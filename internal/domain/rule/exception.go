@@ -3,6 +3,8 @@ package rule
 import (
 	"slices"
 
+	"weir/internal/domain/expr"
+	"weir/internal/domain/field"
 	"weir/internal/domain/table"
 	"weir/internal/event"
 )
@@ -13,38 +15,38 @@ func (c *compiler) addException(o *orderRule, def *Definition) {
 	if def.Unless == "" {
 		return
 	}
-	check := &checker{b: c.builder, on: ofAll, types: []string{"orders"}, accepted: def.at.accepted}
+	check := &checker{b: c.builder, on: field.AnyOrder, types: []string{"orders"}, accepted: def.at.accepted}
 	unless, err := check.typed(def.Unless, Bool)
 	if err != nil {
 		c.ignored(def.at, "rule "+def.ID, "unless", err)
 		return
 	}
 	o.unless = unless
-	o.excepts = (&maker{}).cond(overEvents(unless, o.rule.Kind == "reconcile"))
+	o.excepts = (&maker{}).Condition(overEvents(unless, o.rule.Kind == "reconcile"))
 }
 
 // overEvents rewrites a condition so that each comparison of an event's fields holds if it does for any of the order's
 // events. With samePayment, the only payment events considered are those of the payment being judged.
-func overEvents(e *expr, samePayment bool) *expr {
-	if e.op == opAnd || e.op == opOr || e.op == opNot {
+func overEvents(e *node, samePayment bool) *node {
+	if e.Op == expr.OpAnd || e.Op == expr.OpOr || e.Op == expr.OpNot {
 		rewritten := *e
-		rewritten.kids = nil
-		for _, k := range e.kids {
-			rewritten.kids = append(rewritten.kids, overEvents(k, samePayment))
+		rewritten.Kids = nil
+		for _, k := range e.Kids {
+			rewritten.Kids = append(rewritten.Kids, overEvents(k, samePayment))
 		}
 		return &rewritten
 	}
 	on, seesFailures := fieldStreams(e)
-	if on == ofAll && !seesFailures { // only fields of the order
+	if on == field.AnyOrder && !seesFailures { // only fields of the order
 		return e
 	}
-	holds := (&maker{}).cond(e)
-	forAny := func(f *frame) (result float64, known bool) {
-		facts, judged := *f.facts, f.facts.Entry
+	holds := (&maker{}).Condition(e)
+	forAny := func(f *Facts, _ *table.Item) (result float64, known bool) {
+		facts, judged := *f, f.Entry
 		for i, entry := range facts.Order.Entries {
 			facts.Type, facts.Entry = event.Type(entry.Type), entry
 			isOther := entry != judged && (entry.Reference == "" || entry.Reference != judged.GetReference())
-			if entry.Undone || streamsOf(facts.Type)&on == 0 || samePayment && facts.Type.IsPayment() && isOther ||
+			if entry.Undone || field.StreamOf(facts.Type)&on == 0 || samePayment && facts.Type.IsPayment() && isOther ||
 				!seesFailures && cameToNothing(entry, facts.Order.Entries[i+1:]) {
 				continue
 			}
@@ -56,19 +58,19 @@ func overEvents(e *expr, samePayment bool) *expr {
 			case Unknown:
 			}
 		}
-		return 0, known || e.op == opCall // known() has an answer even if there is no such event
+		return 0, known || e.Op == expr.OpCall // known() has an answer even if there is no such event
 	}
-	return &expr{op: opField, typ: Bool, field: &field{typ: Bool, num: forAny}}
+	return &node{Op: expr.OpField, Type: Bool, Binding: binding{field: &field.Field{Type: Bool, Fraction: forAny}}}
 }
 
 // fieldStreams returns the streams whose events have all of an expression's fields. It also reports whether one of the
 // fields is about failed payments too.
-func fieldStreams(e *expr) (on streams, seesFailures bool) {
-	if e.op == opField {
-		return e.field.on & ofAll, e.str == "type" || e.str == "decline_code" || e.str == "decline.reason"
+func fieldStreams(e *node) (on field.Streams, seesFailures bool) {
+	if e.Op == expr.OpField {
+		return e.Binding.field.On & field.AnyOrder, e.Str == "type" || e.Str == "decline_code" || e.Str == "decline.reason"
 	}
-	on = ofAll
-	for _, k := range e.kids {
+	on = field.AnyOrder
+	for _, k := range e.Kids {
 		kidOn, kidSees := fieldStreams(k)
 		on, seesFailures = on&kidOn, seesFailures || kidSees
 	}
@@ -87,7 +89,7 @@ func cameToNothing(e *table.Entry, later []*table.Entry) bool {
 
 // frameOf returns the frame in which conditions on an event are evaluated.
 func frameOf(f *Facts) *frame {
-	currency := currencyOf(f)
+	currency := f.Currency()
 	digits, _ := event.Exponent(currency)
 	return &frame{facts: f, currency: currency, digits: digits}
 }

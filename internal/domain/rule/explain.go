@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"time"
 
+	"weir/internal/domain/expr"
 	"weir/internal/domain/table"
 	"weir/internal/domain/window"
 	"weir/internal/event"
@@ -35,28 +36,28 @@ type showFn func(*frame) string
 type explainer struct{ m *maker }
 
 // atoms are the comparisons of a condition.
-func (x explainer) atoms(e *expr) []atom { return x.under(e, false) }
+func (x explainer) atoms(e *node) []atom { return x.under(e, false) }
 
-func (x explainer) under(e *expr, alternative bool) (all []atom) {
-	if e.op == opAnd || e.op == opOr {
-		for _, k := range e.kids {
-			all = append(all, x.under(k, alternative || e.op == opOr)...)
+func (x explainer) under(e *node, alternative bool) (all []atom) {
+	if e.Op == expr.OpAnd || e.Op == expr.OpOr {
+		for _, k := range e.Kids {
+			all = append(all, x.under(k, alternative || e.Op == expr.OpOr)...)
 		}
 		return all
 	}
 	all = x.leaf(e)
 	if alternative {
 		for i := range all {
-			all[i].cond = x.m.cond(e)
+			all[i].cond = x.m.Condition(e)
 		}
 	}
 	return all
 }
 
-func (x explainer) leaf(e *expr) []atom {
-	if e.op == opCompare || e.op == opIn {
-		a := atom{text: e.text, sign: e.sign, reading: -1, left: x.show(e.kids[0]), right: x.show(e.kids[1])}
-		if e.op == opCompare {
+func (x explainer) leaf(e *node) []atom {
+	if e.Op == expr.OpCompare || e.Op == expr.OpIn {
+		a := atom{text: e.Text, sign: e.Sign, reading: -1, left: x.show(e.Kids[0]), right: x.show(e.Kids[1])}
+		if e.Op == expr.OpCompare {
 			x.showThresholds(e, &a)
 		}
 		if comparesItems(e) && !x.m.carried(e) {
@@ -65,16 +66,16 @@ func (x explainer) leaf(e *expr) []atom {
 		x.readings(e, &a)
 		return []atom{a}
 	}
-	a := atom{text: e.text, reading: -1, left: x.show(e)}
+	a := atom{text: e.Text, reading: -1, left: x.show(e)}
 	x.readings(e, &a)
 	return []atom{a}
 }
 
 // showThresholds shows a constant as money if it is compared with a converted amount.
-func (x explainer) showThresholds(e *expr, a *atom) {
+func (x explainer) showThresholds(e *node, a *atom) {
 	for i, side := range []*showFn{&a.left, &a.right} {
-		if currency := e.kids[1-i].approxCurrency(); currency != "" && e.kids[i].isConstant() {
-			*side = showMajor("", x.m.num(e.kids[i]), currency)
+		if currency := approxCurrency(e.Kids[1-i]); currency != "" && e.Kids[i].IsConstant() {
+			*side = showMajor("", x.m.Number(e.Kids[i]), currency)
 		}
 	}
 }
@@ -92,47 +93,47 @@ func showMajor(prefix string, n numFn, currency string) showFn {
 }
 
 // readings finds the features of a comparison.
-func (x explainer) readings(e *expr, a *atom) {
-	if e.kind == "" || e.isUncited {
+func (x explainer) readings(e *node, a *atom) {
+	if e.Binding.kind == "" || e.Binding.isUncited {
 		return
 	}
-	if len(e.kids) > 0 && e.kids[0].op == opReading {
-		a.reading = x.m.local(e.kids[0].reading)
+	if len(e.Kids) > 0 && e.Kids[0].Op == opReading {
+		a.reading = x.m.local(e.Kids[0].Binding.reading)
 	}
-	var walk func(*expr)
-	walk = func(k *expr) {
-		if k.op == opReading {
-			i := x.m.local(k.reading)
+	var walk func(*node)
+	walk = func(k *node) {
+		if k.Op == opReading {
+			i := x.m.local(k.Binding.reading)
 			if i != a.reading && !slices.ContainsFunc(a.others, func(o other) bool { return o.index == i }) {
-				a.others = append(a.others, other{k.reading.Text, i, k.typ})
+				a.others = append(a.others, other{k.Binding.reading.Text, i, k.Type})
 			}
 		}
-		for _, kid := range k.kids {
+		for _, kid := range k.Kids {
 			walk(kid)
 		}
 	}
 	walk(e)
 }
 
-func (x explainer) show(e *expr) showFn {
+func (x explainer) show(e *node) showFn {
 	switch {
-	case e.op == opList:
-		text := e.text
+	case e.Op == expr.OpList:
+		text := e.Text
 		return func(*frame) string { return text }
-	case e.typ == Text:
-		t := x.m.text(e)
+	case e.Type == Text:
+		t := x.m.Text(e)
 		return func(f *frame) string {
 			s, ok := t(f)
 			return Show(Value{Text, ok, 0, s}, f.currency)
 		}
-	case e.typ == Bool:
-		c := x.m.cond(e)
+	case e.Type == Bool:
+		c := x.m.Condition(e)
 		return func(f *frame) string { return [...]string{"false", "unknown", "true"}[c(f)+1] }
 	}
-	if currency := e.approxCurrency(); currency != "" {
-		return showMajor("about ", x.m.num(e), currency)
+	if currency := approxCurrency(e); currency != "" {
+		return showMajor("about ", x.m.Number(e), currency)
 	}
-	n, typ := x.m.num(e), e.typ
+	n, typ := x.m.Number(e), e.Type
 	return func(f *frame) string {
 		v, ok := n(f)
 		return Show(Value{typ, ok, v, ""}, f.currency)

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+
+	"weir/internal/domain/field"
 )
 
 // Warnings returns the keys that have no effect, but that didn't prevent the document from compiling.
@@ -48,11 +50,11 @@ func (b *builder) checkAnomalyKeys(def *Definition) {
 }
 
 // checkConditionKeys warns about keys that are valid for the kind of rule, but make no difference in this one.
-func (b *builder) checkConditionKeys(r *Rule, def *Definition, on streams, alternatives []clause) {
+func (b *builder) checkConditionKeys(r *Rule, def *Definition, on field.Streams, alternatives []clause) {
 	if r.Late != Revise && !slices.ContainsFunc(alternatives, clause.usesFeatures) {
 		b.warn(def.at, "rule "+def.ID, "late", onlyFor("rules that use features"))
 	}
-	if r.Entity == "card" && on&ofPayments == 0 {
+	if r.Entity == "card" && on&field.Payments == 0 {
 		b.warn(def.at, "rule "+def.ID, "entity", errNoPayment)
 	}
 }

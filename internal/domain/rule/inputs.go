@@ -25,7 +25,7 @@ type scorer struct {
 func (c *compiler) addScorer(cl *clausePlan, condition *Part, m *Model) []*Part {
 	s, r, plain := &scorer{model: m, condition: condition}, cl.rule, &maker{}
 	for _, column := range m.sources[0].columns {
-		s.own = append(s.own, plain.input(m.inputs[column].expr))
+		s.own = append(s.own, plain.input(m.inputs[column].node))
 	}
 	var parts []*Part
 	for i, source := range m.sources[1:] {
@@ -33,7 +33,7 @@ func (c *compiler) addScorer(cl *clausePlan, condition *Part, m *Model) []*Part 
 			clause: cl, ID: uint32(xxhash.Sum64String(fmt.Sprint(condition.ID, " ", source.kind)))}
 		atEntity := c.makerFor(p)
 		for _, column := range source.columns {
-			p.inputs = append(p.inputs, atEntity.input(m.inputs[column].expr))
+			p.inputs = append(p.inputs, atEntity.input(m.inputs[column].node))
 		}
 		parts, s.keys = append(parts, p), append(s.keys, c.inputKeyOf(source.kind))
 	}
@@ -67,15 +67,15 @@ func (b *builder) inputKeyOf(kind string) func(*Facts) string {
 }
 
 // input compiles an expression to the number that a model gets.
-func (m *maker) input(e *expr) numFn {
-	if e.typ == Bool {
-		holds := m.cond(e)
+func (m *maker) input(e *node) numFn {
+	if e.Type == Bool {
+		holds := m.Condition(e)
 		return func(f *frame) (float64, bool) {
 			t := holds(f)
 			return float64(max(t, 0)), t != Unknown
 		}
 	}
-	n, typ := m.num(e), e.typ
+	n, typ := m.Number(e), e.Type
 	return func(f *frame) (float64, bool) {
 		v, known := n(f)
 		return v / inputUnit(typ, f), known
@@ -86,7 +86,7 @@ func (m *maker) input(e *expr) numFn {
 func inputUnit(typ ValueType, f *frame) float64 {
 	switch typ {
 	case Money:
-		return pow10(f.digits)
+		return math.Pow10(f.digits)
 	case Duration, Time:
 		return 1000
 	}

@@ -1,7 +1,6 @@
 package rule
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -10,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"weir/internal/domain/field"
 	"weir/internal/event"
 )
 
@@ -70,11 +70,12 @@ func (b *builder) connectLists() *storedLists {
 	return stored
 }
 
-// listKinds maps fields to the kind of stored entries that they match. All other fields match the kind "text".
-var listKinds = map[string]string{
-	"card": "card", "card.fingerprint": "card", "card.bin": "bin", "customer": "customer", "customer_id": "customer",
-	"email": "email", "email_hash": "email", "device": "device", "client.device_id": "device", "client.ip": "ip",
-	"client.network": "ip", "address": "address", "shipping_address_hash": "address",
+// listKind returns the kind of the stored entries that a field matches.
+func listKind(name string) string {
+	if f := field.BuiltInOfRules(name); f != nil && f.Entity != "" {
+		return f.Entity
+	}
+	return "text"
 }
 
 func (l *list) hasStored(text string, at int64) bool {
@@ -85,7 +86,7 @@ func (l *list) hasStored(text string, at int64) bool {
 	if entries != nil && l.field == "email_domain" && (*entries).Has(l.def.Name, l.field, text, event.UnixMilli(at)) {
 		return true // the kind "text" matches too, because this may be a custom field
 	}
-	return entries != nil && (*entries).Has(l.def.Name, cmp.Or(listKinds[l.field], "text"), text, event.UnixMilli(at))
+	return entries != nil && (*entries).Has(l.def.Name, listKind(l.field), text, event.UnixMilli(at))
 }
 
 type rangeUntil struct {

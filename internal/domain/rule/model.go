@@ -10,6 +10,8 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
+	"weir/internal/domain/expr"
+	"weir/internal/domain/field"
 	"weir/internal/domain/model"
 	"weir/internal/event"
 )
@@ -75,7 +77,7 @@ type Model struct {
 }
 
 type input struct {
-	*expr
+	*node
 	words string
 }
 
@@ -131,7 +133,7 @@ func (b *builder) addModel(def *ModelDefinition) {
 func (b *builder) checkInputs(def *ModelDefinition, fail func(string, error)) *Model {
 	m := &Model{Name: def.Name, def: def, on: cmp.Or(def.On, event.PaymentAttempted.String()), sources: []inputSource{{}}}
 	on, err := checkTypes([]string{m.on})
-	if err == nil && (on&^ofAll != 0 || m.on == event.OrderLabelledFraud.String()) {
+	if err == nil && (on&^field.AnyOrder != 0 || m.on == event.OrderLabelledFraud.String()) {
 		err = errors.New("a model can only score events of orders, such as payment.attempted or order.created")
 	}
 	if err != nil {
@@ -154,9 +156,9 @@ func (b *builder) checkInputs(def *ModelDefinition, fail func(string, error)) *M
 		}
 		m.inputs = append(m.inputs, input{e, d.Words})
 		identity = append(append(identity, d.Value), readingTexts(e)...)
-		k := slices.IndexFunc(m.sources, func(s inputSource) bool { return s.kind == e.kind })
+		k := slices.IndexFunc(m.sources, func(s inputSource) bool { return s.kind == e.Binding.kind })
 		if k < 0 {
-			k, m.sources = len(m.sources), append(m.sources, inputSource{kind: e.kind})
+			k, m.sources = len(m.sources), append(m.sources, inputSource{kind: e.Binding.kind})
 		}
 		m.sources[k].columns = append(m.sources[k].columns, i)
 	}
@@ -170,46 +172,46 @@ func (b *builder) checkInputs(def *ModelDefinition, fail func(string, error)) *M
 // maxInputKinds keeps a model's parts within what the alerts group accepts.
 const maxInputKinds = 24
 
-func checkInput(e *expr) error {
+func checkInput(e *node) error {
 	switch {
-	case e.typ == Text:
-		return fault(e.at, `%s is a string, but a model needs numbers; compare it, as in country == "DE"`, e.text)
-	case e.kind == manyKinds:
-		return fault(e.at, "an input can only use features of one entity kind")
+	case e.Type == Text:
+		return expr.Errorf(e.At, `%s is a string, but a model needs numbers; compare it, as in country == "DE"`, e.Text)
+	case e.Binding.kind == manyKinds:
+		return expr.Errorf(e.At, "an input can only use features of one entity kind")
 	}
 	return nil
 }
 
 // modelScore checks a call of model_score.
-func (c *checker) modelScore(e *expr) (*expr, error) {
+func (c *checker) modelScore(e *node) (*node, error) {
 	if !c.readsModels {
-		return nil, fault(e.at, "%s can only be used in the when, unless and bands of a rule", modelScoreName)
+		return nil, expr.Errorf(e.At, "%s can only be used in the when, unless and bands of a rule", modelScoreName)
 	}
-	if len(e.kids) != 1 || !e.kids[0].isLiteral() || e.kids[0].typ != Text {
-		return nil, fault(e.at, `%[1]s requires the name of a model in quotes, as in %[1]s("fraud")`, modelScoreName)
+	if len(e.Kids) != 1 || !e.Kids[0].IsLiteral() || e.Kids[0].Type != Text {
+		return nil, expr.Errorf(e.At, `%[1]s requires the name of a model in quotes, as in %[1]s("fraud")`, modelScoreName)
 	}
-	name := e.kids[0]
-	m, defined := c.b.models[name.str]
+	name := e.Kids[0]
+	m, defined := c.b.models[name.Str]
 	switch {
 	case !defined && len(c.b.models) == 0:
-		return nil, fault(name.at, "unknown model %q; create one with `weir model train`", name.str)
+		return nil, expr.Errorf(name.At, "unknown model %q; create one with `weir model train`", name.Str)
 	case !defined:
-		return nil, fault(name.at, "unknown model %q; use one of %s", name.str, strings.Join(sortedKeys(c.b.models), ", "))
+		return nil, expr.Errorf(name.At, "unknown model %q; use one of %s", name.Str, strings.Join(sortedKeys(c.b.models), ", "))
 	case m == nil:
-		return nil, fault(name.at, "model %s has an error; fix that first", name.str)
+		return nil, expr.Errorf(name.At, "model %s has an error; fix that first", name.Str)
 	case slices.ContainsFunc(c.types, func(t string) bool { return t != m.on }):
-		return nil, fault(e.at, "model %s only scores %s; set the rule's `on` to that", m.Name, m.on)
+		return nil, expr.Errorf(e.At, "model %s only scores %s; set the rule's `on` to that", m.Name, m.on)
 	case c.drop:
-		return nil, fault(e.at, "a model always counts late events; remove `late: drop`")
+		return nil, expr.Errorf(e.At, "a model always counts late events; remove `late: drop`")
 	}
-	e.op, e.typ, e.kind, e.model, e.kids = opModel, Number, modelKindPrefix+m.Name, m, nil
+	e.Op, e.Type, e.Binding.kind, e.Binding.model, e.Kids = opModel, Number, modelKindPrefix+m.Name, m, nil
 	return e, nil
 }
 
 // checkScoreLimit refuses a comparison of a score with a constant that is outside its range, such as a percentage.
-func checkScoreLimit(score, limit *expr) error {
-	if score.op == opModel && limit.isLiteral() && (limit.num < 0 || limit.num > 1) {
-		return fault(limit.at, "a model's score is between 0 and 1; write 80%% as 0.8")
+func checkScoreLimit(score, limit *node) error {
+	if score.Op == opModel && limit.IsLiteral() && (limit.Num < 0 || limit.Num > 1) {
+		return expr.Errorf(limit.At, "a model's score is between 0 and 1; write 80%% as 0.8")
 	}
 	return nil
 }

@@ -1,22 +1,10 @@
 package rule
 
 import (
-	"regexp"
 	"slices"
 
+	"weir/internal/domain/expr"
 	"weir/internal/event"
-)
-
-// eventFields maps names in the rule language to event fields, where the two differ.
-var eventFields = map[string]string{
-	"ip": "client.ip", "device": "client.device_id", "card": "card.fingerprint", "email": "email_hash",
-	"address": "shipping_address_hash", "customer": "customer_id", "customer_age": "customer_created_at",
-	"seller": "items.seller_id", "product": "items.product_id", "email.domain": "email_domain",
-}
-
-var (
-	quotedText = regexp.MustCompile(`"[^"]*"|'[^']*'`)
-	names      = regexp.MustCompile(`[a-z_][a-z0-9_.]*`)
 )
 
 // Needs returns the event fields that each rule uses, directly or through features, keyed by rule id. A rule may still
@@ -43,17 +31,15 @@ func (d *Document) Needs() map[string][]string {
 		}
 		fields := []string{}
 		for seen := map[string]bool{}; len(texts) > 0; texts = texts[1:] {
-			for _, name := range names.FindAllString(quotedText.ReplaceAllString(texts[0], ""), -1) {
+			for _, name := range expr.Names(texts[0]) {
 				if seen[name] {
 					continue
 				}
 				seen[name] = true
 				if f, ok := features[name]; ok {
 					texts = append(texts, f.Where, f.Key, f.Value)
-				} else if field, ok := eventFields[name]; ok {
-					fields = append(fields, field)
-				} else if event.IsField(name) {
-					fields = append(fields, name)
+				} else if input := inputOf(name); event.IsField(input) {
+					fields = append(fields, input)
 				}
 			}
 		}

@@ -82,7 +82,7 @@ func (s *Set) observe(f *Facts, out *Observed) {
 // begin resets the state for another event.
 func (o *observing) begin(f *Facts, out *Observed) {
 	o.own, o.out, o.passed = f, out, o.passed[:0]
-	o.f, o.fr = nil, frame{currency: currencyOf(f), results: &o.results}
+	o.f, o.fr = nil, frame{currency: f.Currency(), results: &o.results}
 	if o.fr.currency != "" {
 		o.fr.digits, _ = event.Exponent(o.fr.currency)
 	}
@@ -129,7 +129,7 @@ func (s *Set) Revise(then, now *Facts, before, out *Observed) {
 // clause asks the event. A defect in a rule's evaluation costs that rule this event, nothing else.
 func (o *observing) clause(cl *clausePlan) {
 	r := cl.rule
-	if o.f.Imported || (!o.f.Type.HasOrder() || isSetup(o.f.Entry)) && !o.concerns(cl) {
+	if o.f.Imported || (!o.f.Type.HasOrder() || event.Type(o.f.Entry.GetType()).IsSetup()) && !o.concerns(cl) {
 		return
 	}
 	r.stats.Asked.Add(1)
@@ -197,8 +197,8 @@ func hasKey(kind string, f *Facts) bool {
 	if isMulti(kind) {
 		return len(f.Order.Items) > 0
 	}
-	if key := keyField(kind).text; key != nil {
-		return key(f) != ""
+	if key := keyField(kind).Text; key != nil {
+		return key(f, nil) != ""
 	}
 	return true
 }

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"weir/internal/domain/metric"
+	"weir/internal/domain/field"
 	"weir/internal/domain/table"
 	"weir/internal/domain/window"
 	"weir/internal/event"
@@ -85,7 +85,7 @@ type orderRule struct {
 	other     milestone   // before, or after
 	ends      []milestone // each ends the wait for what is missing
 	promised  bool        // the deadline respects the date that the shop has promised
-	unless    *expr       // nil if the rule has no exception
+	unless    *node       // nil if the rule has no exception
 	excepts   condFn      // evaluates `unless`
 }
 
@@ -268,7 +268,7 @@ func (m *milestone) at(o *table.Order) (at event.UnixMilli, known bool) {
 		}
 		return event.UnixMilli(o.DispatchedAtMs), true
 	case "delivered":
-		return event.UnixMilli(metric.DeliveredAt(o)), true
+		return event.UnixMilli(field.DeliveredAt(o)), true
 	case "cancelled":
 		return event.UnixMilli(o.CancelledAtMs), true
 	case "refunded":

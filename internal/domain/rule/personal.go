@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"weir/internal/domain/field"
 	"weir/internal/event"
 )
 
@@ -26,12 +27,14 @@ var (
 	unreservedCall = regexp.MustCompile(`\b(` + approxName + `|` + modelScoreName + `|` + uncitedName + `)\s*\(`)
 )
 
-// Rules have more names than events have fields. Those in personalNames stand for personal fields, and so do their
-// subfields, such as card.age.
-var (
-	personalNames = []string{"customer", "card", "client", "ip", "device", "email", "address"}
-	harmlessNames = []string{SurgeTraits, "surge.declined", "surge.paid", "surge.usual"}
-)
+// harmlessNames are the names of surges that aren't fields.
+var harmlessNames = []string{SurgeTraits, "surge.declined", "surge.paid", "surge.usual"}
+
+// isPersonalObject reports whether a name stands for a personal field. So do its subfields, such as card.age.
+func isPersonalObject(name string) bool {
+	f := field.BuiltInOfRules(name)
+	return name == "client" || f != nil && f.Privacy() == event.Personal
+}
 
 // ReadsPersonal reports whether the value of an expression or feature may be personal data. Masking and erasure both
 // use it on the comparisons in an alert's explanation.
@@ -45,7 +48,7 @@ func ReadsPersonal(expression string, isNumber bool) bool {
 			return false
 		case slices.Contains(harmlessNames, name):
 			return false
-		case slices.Contains(personalNames, object):
+		case isPersonalObject(object):
 			return true
 		}
 		return !IsReserved(name) && !isNumber // a named feature, which could hold anything

@@ -9,6 +9,8 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"weir/internal/domain/assessment"
+	"weir/internal/domain/expr"
+	"weir/internal/domain/field"
 	"weir/internal/domain/table"
 	"weir/internal/event"
 )
@@ -53,8 +55,8 @@ func (c *compiler) plan(r *Rule, types []string, alternatives []clause, bands []
 	plain := &maker{shared: c.shared}
 	r.about = c.aboutOf(r.Entity)
 	for _, b := range bands {
-		if b.e.kind == "" {
-			r.bands = append(r.bands, band{b.score, b.reason, plain.cond(b.e)})
+		if b.e.Binding.kind == "" {
+			r.bands = append(r.bands, band{b.score, b.reason, plain.Condition(b.e)})
 		}
 	}
 	readings := 0
@@ -116,10 +118,10 @@ func (p *Part) isOpen(r *Rule) bool {
 }
 
 // gateOf is what the event alone decides; nil for nothing.
-func gateOf(m *maker, units []*expr) condFn {
+func gateOf(m *maker, units []*node) condFn {
 	var all []condFn
 	for _, e := range units {
-		all = append(all, m.cond(e))
+		all = append(all, m.Condition(e))
 	}
 	switch len(all) {
 	case 0:
@@ -160,8 +162,8 @@ func (c *compiler) part(r *Rule, cl *clausePlan, index, of int, kind string, uni
 	}
 	conditions := units.of(kind)
 	for _, b := range bands {
-		if b.e.kind == kind {
-			p.bands = append(p.bands, band{b.score, b.reason, m.cond(b.e)})
+		if b.e.Binding.kind == kind {
+			p.bands = append(p.bands, band{b.score, b.reason, m.Condition(b.e)})
 			conditions = append(conditions, b.e)
 		}
 	}
@@ -172,15 +174,15 @@ func (c *compiler) part(r *Rule, cl *clausePlan, index, of int, kind string, uni
 // makerFor returns a maker that adds to a part the operands and readings that its expressions need.
 func (c *compiler) makerFor(p *Part) *maker {
 	plain := &maker{shared: c.shared}
-	carried := map[*expr]int{}
+	carried := map[*node]int{}
 	return &maker{
-		hoist: func(e *expr) int {
+		hoist: func(e *node) int {
 			if i, ok := carried[e]; ok {
 				return i
 			}
 			if p.Clause >= table.InputsClause { // many inputs share a field, such as the amount
 				for other, i := range carried {
-					if e.op == opField && other.op == opField && other.text == e.text {
+					if e.Op == expr.OpField && other.Op == expr.OpField && other.Text == e.Text {
 						return i
 					}
 				}
@@ -221,13 +223,21 @@ func (b *builder) keyOf(kind string) func(*Facts) string {
 		return nil
 	}
 	if e := b.kinds[kind]; e != nil {
-		text := (&maker{}).text(e)
+		text := (&maker{}).Text(e)
 		return func(f *Facts) string {
-			s, _ := text(&frame{facts: f})
+			s, _ := text(frameOf(f))
 			return s
 		}
 	}
-	return keyField(kind).text
+	return ofEvent(keyField(kind).Text)
+}
+
+// ofEvent adapts a field that needs no item. It returns nil for nil.
+func ofEvent(get field.TextFunc) func(*Facts) string {
+	if get == nil {
+		return nil
+	}
+	return func(f *Facts) string { return get(f, nil) }
 }
 
 // aboutOf gives the entity of a kind that an alert on an event is about; "" = the event has none, or several.
@@ -327,14 +337,14 @@ func (c *compiler) typePlan(name string, byKind map[string][]*seriesSpec) *typeP
 			}
 			sp := seriesPlan{id: spec.ID}
 			if spec.where != nil {
-				sp.where = plain.cond(spec.where)
+				sp.where = plain.Condition(spec.where)
 			}
 			switch {
 			case spec.value == nil:
-			case spec.value.typ == Text:
-				sp.text = plain.text(spec.value)
+			case spec.value.Type == Text:
+				sp.text = plain.Text(spec.value)
 			default:
-				sp.num = plain.num(spec.value)
+				sp.num = plain.Number(spec.value)
 			}
 			kp.series = append(kp.series, sp)
 		}

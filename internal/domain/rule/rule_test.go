@@ -8,6 +8,8 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
+	"weir/internal/domain/expr"
+	"weir/internal/domain/field"
 	"weir/internal/domain/table"
 	"weir/internal/event"
 )
@@ -252,7 +254,7 @@ func TestErrorsSayWhere(t *testing.T) {
 
 func TestConditionsAreShownAsTheyAreWritten(t *testing.T) {
 	for _, cond := range []string{`channel in ["web", "app"]`, `not (channel in ["web"])`, `channel == "a)b" or (total > 5 and lines in [1, 2])`, `known(channel)`} {
-		e, err := (&checker{b: newBuilder(Defaults{}), on: ofOrders, types: []string{"order.created"}}).typed(cond, Bool)
+		e, err := (&checker{b: newBuilder(Defaults{}), on: field.Orders, types: []string{"order.created"}}).typed(cond, Bool)
 		if err != nil || e.text != cond {
 			t.Errorf("%s is shown as %s (%v)", cond, e.text, err)
 		}
@@ -275,7 +277,7 @@ func TestThreeValues(t *testing.T) {
 		{"total % 2 == 0", Unknown},
 	} {
 		b := newBuilder(Defaults{})
-		e, err := (&checker{b: b, on: ofOrders, types: []string{"order.created"}}).typed(c.cond, Bool)
+		e, err := (&checker{b: b, on: field.Orders, types: []string{"order.created"}}).typed(c.cond, Bool)
 		if err != nil {
 			if c.want == Unknown && strings.Contains(c.cond, "%") {
 				continue
@@ -283,10 +285,10 @@ func TestThreeValues(t *testing.T) {
 			t.Errorf("%s: %v", c.cond, err)
 			continue
 		}
-		if got := (&maker{}).cond(e)(&frame{facts: f, currency: "EUR", digits: 2}); got != c.want {
+		if got := (&maker{}).Condition(e)(&frame{facts: f, currency: "EUR", digits: 2}); got != c.want {
 			t.Errorf("%s: got %v, want %v", c.cond, got, c.want)
 		}
-		if got := (&maker{}).cond(nnf(e, true))(&frame{facts: f, currency: "EUR", digits: 2}); got != -c.want {
+		if got := (&maker{}).Condition(nnf(e, true))(&frame{facts: f, currency: "EUR", digits: 2}); got != -c.want {
 			t.Errorf("not (%s): got %v, want %v", c.cond, got, -c.want)
 		}
 	}
@@ -452,7 +454,7 @@ func TestATextIsKnownAgain(t *testing.T) {
 			}
 			kept := Value{Type: Text, Known: true, Text: table.UnpackText(table.PackText(before))}
 			asked := new(Evidence).Of(o.Gates[0].Operands, []Value{kept}, "EUR")
-			if got, want := s.Part(o.Gates[0].Part).Holds(asked), truth(before != text); got != want {
+			if got, want := s.Part(o.Gates[0].Part).Holds(asked), expr.TruthOf(before != text); got != want {
 				t.Errorf("%.20q after %.20q: changed is %v, want %v", text, before, got, want)
 			}
 		}

@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"weir/internal/domain/expr"
 	"weir/internal/domain/table"
 )
 
@@ -115,10 +116,10 @@ func (m *Model) drivers(values []float64, f *frame) (drivers []*table.Predicate)
 		}
 		raised[i] = 0
 		in := &m.inputs[i]
-		p := &table.Predicate{Text: cmp.Or(in.words, in.text), Observed: in.show(values[i], f),
+		p := &table.Predicate{Text: cmp.Or(in.words, in.Text), Observed: in.show(values[i], f),
 			Feature: fmt.Sprintf("%s(%q)", modelScoreName, m.Name)}
-		if in.namesPerson() { // the words may name that person too, and masks only understand expressions
-			p.Text, p.Feature = in.text, ""
+		if namesPerson(in.node) { // the words may name that person too, and masks only understand expressions
+			p.Text, p.Feature = in.Text, ""
 		}
 		drivers = append(drivers, p)
 	}
@@ -135,28 +136,28 @@ func DrivenModel(feature string) string {
 }
 
 // namesPerson reports whether the expression compares personal data with a constant or a list.
-func (e *expr) namesPerson() bool {
-	if (e.op == opCompare || e.op == opIn) && e.kids[0].typ == Text {
-		isConstant := func(k *expr) bool { return k.isConstant() || k.op == opList }
-		return slices.ContainsFunc(e.kids, isConstant) && ReadsPersonal(e.text, false)
+func namesPerson(e *node) bool {
+	if (e.Op == expr.OpCompare || e.Op == expr.OpIn) && e.Kids[0].Type == Text {
+		isConstant := func(k *node) bool { return k.IsConstant() || k.Op == expr.OpList }
+		return slices.ContainsFunc(e.Kids, isConstant) && ReadsPersonal(e.Text, false)
 	}
-	return slices.ContainsFunc(e.kids, (*expr).namesPerson)
+	return slices.ContainsFunc(e.Kids, namesPerson)
 }
 
 // show formats a value of the input for display.
 func (in *input) show(v float64, f *frame) string {
-	converted := in.approxCurrency()
+	converted := approxCurrency(in.node)
 	switch {
 	case math.IsNaN(v):
 		return Show(Value{}, "")
-	case in.typ == Bool:
+	case in.Type == Bool:
 		return fmt.Sprint(v != 0)
 	case converted != "":
 		return "about " + Show(Value{Money, true, v * minorPerMajor(converted), ""}, converted)
-	case in.typ == Number:
+	case in.Type == Number:
 		return Show(Value{Number, true, v, ""}, "")
 	}
-	return Show(Value{in.typ, true, math.Round(v * inputUnit(in.typ, f)), ""}, f.currency)
+	return Show(Value{in.Type, true, math.Round(v * inputUnit(in.Type, f)), ""}, f.currency)
 }
 
 // Scored is a model's score for one event.

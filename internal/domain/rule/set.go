@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"weir/internal/domain/assessment"
+	"weir/internal/domain/expr"
+	"weir/internal/domain/field"
 	"weir/internal/domain/table"
 	"weir/internal/event"
 )
@@ -26,7 +28,7 @@ type Set struct {
 	approvals []*clausePlan // of the rules with `action: approve`, which the groups don't evaluate
 	subjects  []subject     // see Entities
 
-	keys     map[string]*expr // by entity kind; nil for built-in kinds
+	keys     map[string]*node // by entity kind; nil for built-in kinds
 	warnings Problems
 	stored   *storedLists
 	models   map[string]*Model
@@ -106,7 +108,7 @@ type Rule struct {
 	bandActions map[int64]assessment.Action // by the band's score
 
 	on        []string   // event types of `condition`
-	condition *expr      // `when` and `unless` together; nil for an order rule
+	condition *node      // `when` and `unless` together; nil for an order rule
 	order     *orderRule // nil for other rules
 
 	readsObjections bool
@@ -227,18 +229,18 @@ type Reading struct {
 	SkipsWarming bool
 }
 
-// ValueType is the type of an expression, an operand or a reading.
-type ValueType uint8
+// ValueType is the type of an expression or a feature. The strings of a series are packed: see table.PackText.
+type ValueType = expr.Type
 
 // The types.
 const (
-	NoType   ValueType = iota
-	Number             // float64
-	Money              // minor units of the currency of the event that is judged, as float64: exact to 2^53
-	Text               // of a series: packed, see table.PackText
-	Bool               //
-	Time               // Unix milliseconds
-	Duration           // milliseconds
+	NoType   = expr.NoType
+	Number   = expr.Number
+	Money    = expr.Money
+	Text     = expr.Text
+	Bool     = expr.Bool
+	Time     = expr.Time
+	Duration = expr.Duration
 )
 
 // Value is a result. Known is false for an unknown one.
@@ -250,13 +252,13 @@ type Value struct {
 }
 
 // Tri is a three-valued truth.
-type Tri int8
+type Tri = expr.Truth
 
 // The truths.
 const (
-	False   Tri = -1
-	Unknown Tri = 0
-	True    Tri = 1
+	False   = expr.False
+	Unknown = expr.Unknown
+	True    = expr.True
 )
 
 // Part is what one clause of a rule asks of one kind of entity.
@@ -323,22 +325,7 @@ func (p *Part) Explain(e *Evidence) (predicates []*table.Predicate, feature []in
 }
 
 // Facts is an event that counts, with its order.
-type Facts struct {
-	Type    event.Type
-	At      event.UnixMilli
-	OrderID string
-	Order   *table.Order
-	Entry   *table.Entry
-	// Partition of the order's topics; topic, offset and id are the entry's.
-	Partition int32
-	// Imported means that the event only fills features: no rule is asked about it.
-	Imported bool
-
-	// AskedCards has the xxhash64 of each card fingerprint that a checkout has asked about for this order.
-	AskedCards []uint64
-	// AskedAttempts is how often a checkout has asked about a payment for this order, including this time.
-	AskedAttempts int
-}
+type Facts = field.Facts
 
 // Observed is what follows from one event for fraud. Its memory is used again.
 type Observed struct {

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"weir/internal/domain/field"
 	"weir/internal/domain/table"
 	"weir/internal/event"
 )
@@ -14,7 +15,7 @@ import (
 // fields that the rules read are in each. It has none of their values, so many orders share a shape.
 type Shapes struct {
 	set    *Set
-	fields []*field
+	fields []*field.Field
 	index  map[fieldUse]int // into fields
 }
 
@@ -27,7 +28,7 @@ type fieldUse struct {
 // Shapes finds the fields that the set's coverage depends on.
 func (s *Set) Shapes() *Shapes {
 	shapes, c := &Shapes{set: s, index: map[fieldUse]int{}}, s.newCoverer()
-	c.onField = func(use fieldUse, of *field) {
+	c.onField = func(use fieldUse, of *field.Field) {
 		if _, ok := shapes.index[use]; !ok {
 			shapes.index[use], shapes.fields = len(shapes.fields), append(shapes.fields, of)
 		}
@@ -44,7 +45,7 @@ func (s *Shapes) Of(id string, o *table.Order) string {
 	digits := make([]byte, len(s.fields))
 	eachFrame(id, o, func(t event.Type, f *frame) {
 		for i, of := range s.fields {
-			if digits[i] = '0'; of.isIn(f) {
+			if digits[i] = '0'; isIn(of, f) {
 				digits[i] = '1'
 			}
 		}
@@ -64,7 +65,7 @@ func (s *Shapes) Of(id string, o *table.Order) string {
 func (s *Shapes) Coverage(orders map[string]int) map[string]Coverage {
 	c := s.set.newCoverer()
 	frames, digitsOf := map[string]*frame{}, map[*frame]string{} // an empty frame stands for all events with its digits
-	c.has = func(use fieldUse, _ *field, f *frame) bool { return digitsOf[f][s.index[use]] == '1' }
+	c.has = func(use fieldUse, _ *field.Field, f *frame) bool { return digitsOf[f][s.index[use]] == '1' }
 	for shape, count := range orders {
 		words := strings.Split(shape, " ")
 		order := c.addOrder(words[0] == "true", count)

@@ -19,8 +19,8 @@ type results [maxShared]struct {
 }
 
 // of returns the function for a condition. In a frame with results, it evaluates the condition at most once.
-func (s sharedConditions) of(e *expr, compile func(*expr) condFn) condFn {
-	if len(e.text) > maxSharedText {
+func (s sharedConditions) of(e *node, compile func(*node) condFn) condFn {
+	if len(e.Text) > maxSharedText {
 		return compile(e)
 	}
 
@@ -51,9 +51,9 @@ func (s sharedConditions) of(e *expr, compile func(*expr) condFn) condFn {
 
 // identityOf returns a string that only equivalent expressions have. The text isn't enough, because `unless` treats
 // unknown values differently.
-func identityOf(e *expr) string {
-	id := fmt.Sprintf("%d %d %q %q %t %p(", e.op, e.typ, e.sign, e.text, e.orUnknown, e.list)
-	for _, kid := range e.kids {
+func identityOf(e *node) string {
+	id := fmt.Sprintf("%d %d %q %q %t %p(", e.Op, e.Type, e.Sign, e.Text, e.Binding.orUnknown, e.Binding.list)
+	for _, kid := range e.Kids {
 		id += identityOf(kid)
 	}
 	return id + ")"

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"weir/internal/domain/assessment"
+	"weir/internal/domain/expr"
 )
 
 // CompileWithStandIns is like Compile, but earlier versions of some rules decide in place of those in d. Each stand-in
@@ -121,6 +122,6 @@ func isSessionField(name string) bool {
 	return name == "client.session_id" || name == "client.user_agent"
 }
 
-func (e *expr) readsSession() bool {
-	return e != nil && (e.op == opField && isSessionField(e.str) || slices.ContainsFunc(e.kids, (*expr).readsSession))
+func readsSession(e *node) bool {
+	return e != nil && (e.Op == expr.OpField && isSessionField(e.Str) || slices.ContainsFunc(e.Kids, readsSession))
 }

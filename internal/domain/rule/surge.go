@@ -11,6 +11,8 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
+	"weir/internal/domain/expr"
+	"weir/internal/domain/field"
 	"weir/internal/domain/table"
 	"weir/internal/event"
 	"weir/internal/lib/spelling"
@@ -130,7 +132,7 @@ func resultBits(fr *frame) uint64 {
 
 	switch f.Type {
 	case event.PaymentFailed:
-		if refused, _ := wasRefused(fr); refused != 0 {
+		if field.WasRefused(f) {
 			return declinedBit
 		}
 	case event.PaymentAuthorized, event.PaymentCaptured:
@@ -147,7 +149,7 @@ func resultBits(fr *frame) uint64 {
 
 // accountAge returns the age of the buyer's account, or 0 if it is unknown.
 func accountAge(f *Facts) time.Duration {
-	if createdAt := accountCreatedAt(f.Order); createdAt != 0 {
+	if createdAt := field.AccountCreatedAt(f.Order); createdAt != 0 {
 		return time.Duration(int64(f.At)-createdAt) * time.Millisecond
 	}
 	return 0
@@ -312,7 +314,7 @@ func (d *Definition) isSurge() bool { return d.Anomaly != nil && d.Anomaly.Surge
 
 // surgeCondition returns the condition of a surge rule. It is never evaluated, because ShopEntity has a detector of its
 // own. But it gives the rule a part and a series, so that attempts are routed, and history is filled, as for any rule.
-func (c *compiler) surgeCondition(r *Rule, def *Definition) (key string, cond *expr, err error) {
+func (c *compiler) surgeCondition(r *Rule, def *Definition) (key string, cond *node, err error) {
 	switch {
 	case *def.Anomaly != (AnomalyDefinition{Surge: "declines"}):
 		return "anomaly", nil, errors.New("a surge takes no other keys; write {surge: declines}")
@@ -324,13 +326,14 @@ func (c *compiler) surgeCondition(r *Rule, def *Definition) (key string, cond *e
 		return "late", nil, errors.New(`a surge is always revised by late events; remove "late"`)
 	}
 
-	c.kinds[ShopKind] = &expr{op: opLiteral, typ: Text, str: shopID, text: `"` + shopID + `"`}
+	c.kinds[ShopKind] = &node{Op: expr.OpLiteral, Type: Text, Str: shopID, Text: `"` + shopID + `"`}
 	rd, err := c.reading(readingSpec{agg: "count", kind: ShopKind, types: surgeSeries, window: surgeHistory})
 	if err != nil {
 		return "anomaly", nil, err
 	}
-	read := &expr{op: opReading, typ: Number, reading: rd, kind: ShopKind, text: "surge"}
-	none := &expr{op: opLiteral, typ: Number, text: "0"}
-	cond = &expr{op: opCompare, typ: Bool, sign: ">", kind: ShopKind, kids: []*expr{read, none}, text: "surge > 0"}
+	read := &node{Op: opReading, Type: Number, Text: "surge", Binding: binding{reading: rd, kind: ShopKind}}
+	none := &node{Op: expr.OpLiteral, Type: Number, Text: "0"}
+	cond = &node{Op: expr.OpCompare, Type: Bool, Sign: ">", Kids: []*node{read, none}, Text: "surge > 0",
+		Binding: binding{kind: ShopKind}}
 	return "anomaly", cond, nil
 }

@@ -6,6 +6,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"weir/internal/domain/field"
 	"weir/internal/event"
 )
 
@@ -18,7 +19,7 @@ func holds(t *testing.T, entries, condition string, change func(*Facts)) Tri {
 	}
 	b := newBuilder(Defaults{})
 	b.addList(&d.Lists[0])
-	e, err := (&checker{b: b, on: ofOrders, types: []string{"order.created"}}).typed(condition, Bool)
+	e, err := (&checker{b: b, on: field.Orders, types: []string{"order.created"}}).typed(condition, Bool)
 	if err != nil || len(b.problems) > 0 {
 		t.Fatalf("%s with [%s]: %v %v", condition, entries, err, b.problems)
 	}

@@ -1,22 +1,26 @@
 package rule
 
+import (
+	"weir/internal/domain/expr"
+)
+
 // uncitedName is the name of the function that marks a condition as background. Like approx, it isn't reserved.
 const uncitedName = "uncited"
 
 // uncited returns the condition inside a call, marked so that explanations cite none of its features' events. A rule
 // may compare a buyer with honest neighbours or with a history, and those orders don't belong in the case.
-func uncited(call *expr) (*expr, error) {
-	if len(call.kids) != 1 || call.kids[0].typ != Bool {
-		return nil, fault(call.at, "uncited requires one condition, as in uncited(count(30d) < 5)")
+func uncited(call *node) (*node, error) {
+	if len(call.Kids) != 1 || call.Kids[0].Type != Bool {
+		return nil, expr.Errorf(call.At, "uncited requires one condition, as in uncited(count(30d) < 5)")
 	}
 
-	call.kids[0].markUncited()
-	return call.kids[0], nil
+	markUncited(call.Kids[0])
+	return call.Kids[0], nil
 }
 
-func (e *expr) markUncited() {
-	e.isUncited = true
-	for _, kid := range e.kids {
-		kid.markUncited()
+func markUncited(e *node) {
+	e.Binding.isUncited = true
+	for _, kid := range e.Kids {
+		markUncited(kid)
 	}
 }

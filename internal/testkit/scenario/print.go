@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"weir/internal/domain/metric"
+	"weir/internal/domain/field"
 	"weir/internal/domain/table"
 	"weir/internal/event"
 	"weir/topology"
@@ -81,7 +81,7 @@ func printOrder(r Runner, id string) (string, error) {
 	}
 	moment("paid", o.PaidAtMs)
 	moment("dispatched", o.DispatchedAtMs)
-	moment("delivered", metric.DeliveredAt(&o))
+	moment("delivered", field.DeliveredAt(&o))
 	moment("cancelled", o.CancelledAtMs)
 	moment("deleted", o.DeletedAtMs())
 	if o.CapturedMinor != 0 {

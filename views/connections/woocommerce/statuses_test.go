@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"weir/internal/domain/metric"
+	"weir/internal/domain/field"
 	"weir/internal/event/provider"
 	"weir/internal/testkit/providertest"
 	"weir/topology/sim"
@@ -105,7 +105,7 @@ func TestAStoreWithOnlyHiddenOrdersIsRead(t *testing.T) {
 // states describes a weir's orders as "ID STATUS CAPTURED REFUNDED".
 func (w weir) states() (all []string) {
 	for id, o := range w.orders() {
-		all = append(all, fmt.Sprint(id, " ", metric.StatusOf(o), " ", o.CapturedMinor, " ", o.RefundedMinor))
+		all = append(all, fmt.Sprint(id, " ", field.StatusOf(o), " ", o.CapturedMinor, " ", o.RefundedMinor))
 	}
 	slices.Sort(all)
 	return all

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"weir/internal/domain/field"
 	"weir/internal/domain/metric"
 	"weir/internal/domain/table"
 	"weir/internal/event"
@@ -65,12 +66,12 @@ func NewColumns(schema *facts.Schema) *Columns {
 	return &Columns{fields: slices.DeleteFunc(metric.Fields(), func(d metric.Field) bool {
 		i := schema.Index(facts.Orders, d.Name)
 		isRenamed := event.AttributeOf(d.Name) != nil && facts.ColumnOf(d.Name) != d.Name
-		return d.Scope == metric.OfOrder && i >= 0 && schema.Columns[facts.Orders][i].Kind.IsText() && !isRenamed
+		return d.Scope == field.OfOrder && i >= 0 && schema.Columns[facts.Orders][i].Kind.IsText() && !isRenamed
 	})}
 }
 
 // columnOf returns the name of the column with a field's values, and whether they are lists.
-func (c *Columns) columnOf(field string, scope metric.Scope) (name string, isList bool) {
+func (c *Columns) columnOf(field string, scope field.Scope) (name string, isList bool) {
 	if !slices.ContainsFunc(c.fields, func(d metric.Field) bool { return d.Name == field && d.Scope == scope }) {
 		return field, false
 	}
@@ -115,13 +116,13 @@ func (c *Columns) AppendCells(cells []facts.Cell, o *table.Order, position int) 
 	list, ends := list[:0], make([]int, 0, 64)
 	for i := range c.fields {
 		switch d := &c.fields[i]; d.Scope {
-		case metric.OfOrder:
+		case field.OfOrder:
 			add(d.Value(order, nil))
-		case metric.OfItem:
+		case field.OfItem:
 			for _, item := range o.Items {
 				add(d.Value(order, item))
 			}
-		case metric.OfEvent:
+		case field.OfEvent:
 			for n := range events {
 				add(d.Value(&events[n], nil))
 			}

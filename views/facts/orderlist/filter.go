@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"weir/internal/domain/field"
 	"weir/internal/domain/metric"
 	"weir/internal/domain/outcome"
 	"weir/internal/domain/table"
@@ -101,7 +102,7 @@ type clause struct {
 	during period
 }
 
-func (c *clause) needs(scope metric.Scope) bool {
+func (c *clause) needs(scope field.Scope) bool {
 	return slices.ContainsFunc(c.tests, func(t metric.Test) bool { return t.Scope == scope })
 }
 
@@ -178,15 +179,21 @@ func (f *Filter) addMetric(m *metric.Metric, where map[string][]string, during p
 		if slices.ContainsFunc(parts[:i], isSame) {
 			continue
 		}
-		tests := p.Metric.Tests(own)
-		if p.Label != "" {
-			tests = append(tests, p.Metric.Tests(map[string][]string{p.Label: {p.Value}})...)
+		tests, ok := p.Metric.Tests(own)
+		if ok && p.Label != "" {
+			var more []metric.Test
+			more, ok = p.Metric.Tests(map[string][]string{p.Label: {p.Value}})
+			tests = append(tests, more...)
+		}
+		if !ok {
+			return wrong("metric", "%s has an expression, so its orders can only be listed from the facts; "+
+				"use source=facts if they have its fields", m.Name)
 		}
 		for _, t := range tests {
 			if f.field(t.Name, t.Scope) == nil {
 				return wrong("metric", "%s uses %s, which orders can't be listed by", m.Name, t.Name)
 			}
-			if p.Metric.ReadsCoverage() && t.Scope == metric.OfItem && !strings.HasPrefix(t.Name, "?") {
+			if p.Metric.ReadsCoverage() && t.Scope == field.OfItem && !strings.HasPrefix(t.Name, "?") {
 				return wrong("metric", "%s counts the lines of parcels or refunds, "+
 					"so its orders can't be listed by %s; query the table items instead", m.Name, t.Name)
 			}
@@ -201,14 +208,14 @@ func (f *Filter) addMetric(m *metric.Metric, where map[string][]string, during p
 // one item.
 func (f *Filter) addLabels(where map[string][]string) error {
 	type group struct {
-		scope  metric.Scope
-		events string
+		scope  field.Scope
+		events field.Streams
 	}
 	groups := map[group][]metric.Test{}
 	for _, label := range slices.Sorted(maps.Keys(where)) {
 		// An order comes before a payment, which also has a currency.
-		d := f.field(label, metric.OfOrder)
-		for _, scope := range []metric.Scope{metric.OfEvent, metric.OfItem} {
+		d := f.field(label, field.OfOrder)
+		for _, scope := range []field.Scope{field.OfEvent, field.OfItem} {
 			if d == nil {
 				d = f.field(label, scope)
 			}
@@ -222,7 +229,7 @@ func (f *Filter) addLabels(where map[string][]string) error {
 		if label == "category" { // of the order, or of any item
 			// Most orders have no category of their own, so only their items can show that one is missing.
 			test.Values = slices.DeleteFunc(test.Values, func(v string) bool { return v == metric.None })
-			ofItem := metric.Is(label, metric.OfItem, where[label]...)
+			ofItem := metric.Is(label, field.OfItem, where[label]...)
 			f.all = append(f.all, []clause{{[]metric.Test{test}, always}, {[]metric.Test{ofItem}, always}})
 			continue
 		}
@@ -246,7 +253,7 @@ func Labels() (names []string) {
 	return slices.Compact(names)
 }
 
-func (f *Filter) field(name string, scope metric.Scope) *metric.Field {
+func (f *Filter) field(name string, scope field.Scope) *metric.Field {
 	for i := range f.fields {
 		if d := &f.fields[i]; d.Name == name && d.Scope == scope {
 			return d
@@ -276,22 +283,22 @@ func (f *Filter) partOfNumber() string { return strings.TrimPrefix(f.partOfID, "
 func (f *Filter) searches() bool { return f.partOfID != "" || f.customer != "" }
 
 func (f *Filter) holds(c *clause, o *table.Order) bool {
-	passes := func(scope metric.Scope, facts *metric.Facts, item *table.Item) bool {
+	passes := func(scope field.Scope, facts *metric.Facts, item *table.Item) bool {
 		return !slices.ContainsFunc(c.tests, func(t metric.Test) bool {
 			return t.Scope == scope && slices.Contains(t.Values, f.field(t.Name, scope).Value(facts, item)) == t.Negate
 		})
 	}
 	order := &metric.Facts{Order: o}
-	if !passes(metric.OfOrder, order, nil) {
+	if !passes(field.OfOrder, order, nil) {
 		return false
 	}
-	if c.needs(metric.OfItem) &&
-		!slices.ContainsFunc(o.Items, func(item *table.Item) bool { return passes(metric.OfItem, order, item) }) {
+	if c.needs(field.OfItem) &&
+		!slices.ContainsFunc(o.Items, func(item *table.Item) bool { return passes(field.OfItem, order, item) }) {
 		return false
 	}
-	found := !c.needs(metric.OfEvent)
+	found := !c.needs(field.OfEvent)
 	orders.Counted(o, func(facts *metric.Facts) {
-		found = found || c.during.has(int64(facts.At)) && passes(metric.OfEvent, facts, nil)
+		found = found || c.during.has(int64(facts.At)) && passes(field.OfEvent, facts, nil)
 	})
 	return found
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"weir/internal/domain/field"
 	"weir/internal/domain/metric"
 	"weir/internal/domain/outcome"
 	"weir/views/facts"
@@ -37,7 +38,7 @@ func (s *statement) matches(f *Filter) string {
 		var clauses []string
 		for _, c := range either {
 			clauses = append(clauses,
-				allOf(s.hasOne(c, metric.OfOrder), s.hasOne(c, metric.OfItem), s.hasOne(c, metric.OfEvent)))
+				allOf(s.hasOne(c, field.OfOrder), s.hasOne(c, field.OfItem), s.hasOne(c, field.OfEvent)))
 		}
 		all = append(all, anyOf(clauses...))
 	}
@@ -87,7 +88,7 @@ func (s *statement) hasOutcome(f *Filter) string {
 }
 
 // hasOne returns the condition that the order itself, or one item or event, passes all of a clause's tests for it.
-func (s *statement) hasOne(c clause, scope metric.Scope) string {
+func (s *statement) hasOne(c clause, scope field.Scope) string {
 	var ofOrder, ofElement, elements, lists []string
 	element := func(column string) string {
 		elements = append(elements, fmt.Sprint("v", len(elements)))
@@ -112,7 +113,7 @@ func (s *statement) hasOne(c clause, scope metric.Scope) string {
 	if lists == nil {
 		return allOf(ofOrder...)
 	}
-	if scope == metric.OfEvent && c.during != always {
+	if scope == field.OfEvent && c.during != always {
 		at := fmt.Sprintf("1000 * (intDiv(%s, 1000) + toInt64OrZero(%s))", s.column(facts.CreatedAt),
 			element(timesColumn))
 		ofElement = append(ofElement, within(at, c.during))

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 
+	"weir/internal/domain/field"
 	"weir/internal/domain/metric"
 	"weir/internal/domain/table"
 	"weir/views/facts"
@@ -94,7 +95,7 @@ type blockFilter struct {
 const idVector, createdVector, bitsVector = 0, 1, 2
 
 type blockClause struct {
-	byScope [metric.OfItem + 1][]*blockTest
+	byScope [field.OfItem + 1][]*blockTest
 	during  period
 }
 
@@ -202,8 +203,8 @@ func (s *blockFilter) isFound(row int32) bool {
 
 func (s *blockFilter) meetsAny(either []blockClause, row int32) bool {
 	for i := range either {
-		if c := &either[i]; s.hasOne(c.byScope[metric.OfOrder], row, always) &&
-			s.hasOne(c.byScope[metric.OfItem], row, always) && s.hasOne(c.byScope[metric.OfEvent], row, c.during) {
+		if c := &either[i]; s.hasOne(c.byScope[field.OfOrder], row, always) &&
+			s.hasOne(c.byScope[field.OfItem], row, always) && s.hasOne(c.byScope[field.OfEvent], row, c.during) {
 			return true
 		}
 	}
@@ -265,7 +266,7 @@ func (t *blockTest) testEntry(entry []byte) {
 			entry = entry[end+1:]
 		}
 	case len(entry) == 0 || len(entry) > metric.MaxLabelBytes: // a label spells these differently
-		test(0, []byte(metric.Is("", metric.OfOrder, string(entry)).Values[0]))
+		test(0, []byte(metric.Is("", field.OfOrder, string(entry)).Values[0]))
 	default:
 		test(0, entry)
 	}

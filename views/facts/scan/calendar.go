@@ -68,4 +68,7 @@ var monthNames = &naming{
 		return int64(monthNumber(t)), err == nil
 	},
 	examples: "2025-12, 2026-01",
+	sql: func(_ *statement, n string) string {
+		return fmt.Sprintf("printf('%%04d-%%02d', intDiv(greatest(%s, 0), 12), greatest(%[1]s, 0) %% 12 + 1)", n)
+	},
 }

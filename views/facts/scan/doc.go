@@ -7,7 +7,7 @@
 // changing old segments.
 //
 //	engine.go     Engine, its limits, and the loop over passes
-//	parse.go      the syntax of conditions and values
+//	parse.go      the syntax of values
 //	plan.go       checks a query and binds it to columns
 //	check.go      checks conditions without a source
 //	frame.go      the block being read, with its stored and computed columns
@@ -19,6 +19,7 @@
 //	products.go   products without their variants
 //	money.go      major units and exchange rates
 //	filter.go     conditions
+//	expression.go conditions and columns that are expressions; having.go: conditions on groups
 //	pass.go       aggregates one share of the groups
 //	groups.go     finds each row's group
 //	aggregate.go  the functions
@@ -38,6 +39,7 @@
 //
 //	database.go       Database, and how queries, lists and scans run in it
 //	sql.go            statements, their parameters, and conditions
+//	sql_expression.go expressions
 //	sql_aggregate.go  the functions, groups and their order
 //	sql_calendar.go   windows and parts of dates
 //	sql_customers.go  each customer's first order, and the accounts that guests belong to

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"weir/internal/domain/expr"
+	"weir/internal/domain/field"
 	"weir/views/facts"
 )
 
@@ -56,8 +58,21 @@ func DefaultTime(t facts.Table) string {
 	return facts.CreatedAt
 }
 
-// field binds the field that a parameter names.
-func (f *frame) field(param, name string) (*column, error) {
+// field binds the field or expression that a parameter has.
+func (f *frame) field(param, text string) (*column, error) {
+	name, source := expr.CutName(text)
+	switch schema := f.src.Schema(); {
+	case name != source && HasField(schema, f.read.Table, name):
+		return nil, invalid(param, "%s is a field; choose another name for %.64q", name, source)
+	case expr.IsName(source) && (HasField(schema, f.read.Table, source) ||
+		field.ColumnFor(source, f.read.Table.Bit()) == ""):
+		return f.named(param, source)
+	}
+	return f.expression(param, source)
+}
+
+// named binds a stored or computed field.
+func (f *frame) named(param, name string) (*column, error) {
 	schema := f.src.Schema()
 	if name == customerField {
 		return f.customer(), nil

@@ -27,8 +27,14 @@ func (f *frame) conditions(param string, where []facts.Condition) ([]filter, err
 	}
 	filters := make([]filter, len(where))
 	for i, cond := range where {
-		c, err := f.tested(param, cond)
+		var c *column
+		var err error
+		if cond.Operator != facts.Holds {
+			c, err = f.tested(param, cond)
+		}
 		switch {
+		case cond.Operator == facts.Holds:
+			filters[i], err = f.holds(param, cond.Field)
 		case err != nil:
 		case !isEquality(cond.Operator) && (len(cond.Values) != 1 || isNone(cond.Values[0])):
 			err = invalid(param, "%s%s requires one value; use %[1]s:(none) for unknown values", c.Name, cond.Operator)

@@ -40,8 +40,10 @@ func (f *Footprint) IsGlobal() bool { return f.isGlobal }
 
 // needsOtherOrders reports whether a query has a field that depends on a customer's orders outside its period.
 func needsOtherOrders(q facts.Query) bool {
-	needs := func(field string) bool {
-		return field == customerType || field == firstOrderMonth || field == monthsSinceFirst || field == customerField
+	needs := func(text string) bool {
+		return slices.ContainsFunc(facts.FieldsIn(text), func(name string) bool {
+			return name == customerType || name == firstOrderMonth || name == monthsSinceFirst || name == customerField
+		})
 	}
 	tests := func(c facts.Condition) bool { return c.Field != customerField && needs(c.Field) || namesCustomers(c) }
 	reads := func(a facts.Aggregate) bool {

@@ -18,6 +18,7 @@ type frame struct {
 	columns   map[string]*column
 	filters   []filter
 	tests     int          // conditions so far, including those of aggregates
+	nodes     int          // of all expressions so far
 	customers *customers   // nil unless the query needs first orders
 	limit     int          // bytes of state
 	years     facts.Period // what the calendars in SQL cover
@@ -40,7 +41,8 @@ type column struct {
 	sql     expression           // nil in columns that only the embedded engine reads
 
 	computed  []int64       // for the current block
-	rewritten *facts.Vector // likewise, for base_product and customer, which are computed as strings
+	rewritten *facts.Vector // likewise, for the columns that are computed as strings
+	loaded    facts.Vector  // likewise, for a rowReader
 }
 
 // widened is a source whose extra columns count as ordinary ones.

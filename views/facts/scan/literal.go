@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"weir/internal/domain/expr"
 	"weir/internal/domain/window"
 	"weir/internal/event"
 	"weir/views/facts"
@@ -21,6 +22,7 @@ type naming struct {
 	format   func(int64) string
 	parse    func(string) (int64, bool)
 	examples string
+	sql      func(s *statement, integer string) string // does what format does
 }
 
 func listed(names ...string) *naming {
@@ -31,6 +33,7 @@ func listed(names ...string) *naming {
 			return int64(i), i >= 0
 		},
 		examples: strings.Join(names, ", "),
+		sql:      func(s *statement, n string) string { return s.texts(names...) + "[greatest(" + n + ", 0) + 1]" },
 	}
 }
 
@@ -78,6 +81,9 @@ func (c *column) parse(param, text string, zone *time.Location) (floor, ceiling 
 	case c.Kind == facts.Duration:
 		d, err := window.ParseDuration(text)
 		floor, ok, examples = d.Milliseconds(), err == nil, "90, 12h, 2d"
+	}
+	if !ok && expr.IsName(text) && !numberSyntax.MatchString(text[:1]) {
+		examples += "; to compare two fields, put spaces around the operator"
 	}
 	if !ok {
 		return 0, 0, invalid(param, "invalid value %.64q for %s (examples: %s)", text, c.Name, examples)

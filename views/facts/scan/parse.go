@@ -2,24 +2,14 @@ package scan
 
 import (
 	"cmp"
-	"net/url"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
+	"unicode"
 
-	"weir/internal/domain/metric"
+	"weir/internal/domain/expr"
 	"weir/internal/lib/spelling"
 	"weir/views/facts"
-)
-
-// aggregateSyntax matches a function and its argument, which may contain parentheses of its own, as (none) does.
-const aggregateSyntax = `\s*([\w.]+)(?:\(((?:[^()]|\([^()]*\))*)\))?\s*`
-
-var (
-	conditionSyntax = regexp.MustCompile(`(?s)^\s*([^\s:!<>~=]+)\s*(!:|<=|>=|[:<>~])(.*)$`)
-	valueSyntax     = regexp.MustCompile(`^(?:\s*(\w+)\s*=)?` + aggregateSyntax + `(?:/` + aggregateSyntax + `)?$`)
-	quantileSyntax  = regexp.MustCompile(`^p(100|\d\d?(\.\d+)?)$`)
+	"weir/views/query"
 )
 
 // ParseTable returns the table with the given name.
@@ -34,73 +24,61 @@ func ParseTable(name string) (facts.Table, error) {
 	return 0, unknown("table", "table", name, names)
 }
 
-// ParseWhere parses conditions such as country:DE or total>=100. As for metrics, commas separate conditions, values are
-// percent-encoded, and several values for one field are alternatives.
-func ParseWhere(list []string) ([]facts.Condition, error) {
-	return parseConditions("where", strings.Split(strings.Join(list, ","), ","))
-}
+// ParseValue parses an aggregate or a ratio of two, such as paid=count(if paid)/count. Without a name, the value is
+// named by its text.
+func ParseValue(text string) (facts.Value, error) { return parseValue("value", text) }
 
-func parseConditions(param string, texts []string) (where []facts.Condition, err error) {
-	for _, text := range slices.DeleteFunc(texts, func(s string) bool { return s == "" }) {
-		m := conditionSyntax.FindStringSubmatch(text)
-		if m == nil {
-			return nil, invalid(param,
-				"invalid condition %.64q (examples: country:DE, country!:DE, total>=100, product~shirt)", text)
-		}
-		field, operator := m[1], facts.Operator(m[2])
-		value, err := url.PathUnescape(m[3])
-		if err != nil {
-			return nil, invalid(param, "%.64q contains an invalid percent escape; write %% as %%25", text)
-		}
-		value = cmp.Or(value, metric.None)
-		if err := metric.CheckFilter(field, value); err != nil && isEquality(operator) {
-			return nil, invalid(param, "%v", err)
-		}
-		i := slices.IndexFunc(where, func(c facts.Condition) bool { return c.Field == field && c.Operator == operator })
-		switch {
-		case i >= 0 && isEquality(operator):
-			where[i].Values = append(where[i].Values, value)
-		case len(where) == maxConditions:
-			return nil, errManyConditions
-		default:
-			where = append(where, facts.Condition{Field: field, Operator: operator, Values: []string{value}})
-		}
+func parseValue(param, text string) (v facts.Value, err error) {
+	if len(text) > 4*expr.MaxBytes {
+		return v, invalid(param, "the value is too long: %d bytes (maximum %d)", len(text), 4*expr.MaxBytes)
 	}
-	return where, nil
-}
-
-// ParseValue parses an aggregate or a ratio of two, such as paid=count(if paid:true)/count. Without a name, the value
-// is named by its text.
-func ParseValue(text string) (v facts.Value, err error) {
-	m := valueSyntax.FindStringSubmatch(text)
-	if m == nil {
-		return v, invalid("value", "invalid value %.64q (examples: count, sum(total), rate=count(if paid:true)/count)",
-			text)
-	}
-	v.Name = cmp.Or(m[1], strings.TrimSpace(text))
-	if v.Aggregate, err = parseAggregate(m[2], m[3]); err != nil || m[4] == "" {
+	v.Name, text = expr.CutName(text)
+	over, under, isRatio := expr.Cut(text, "/")
+	if v.Aggregate, err = parseAggregate(param, over); err != nil || !isRatio {
 		return v, err
 	}
-	under, err := parseAggregate(m[4], m[5])
-	v.Under = &under
+	v.Under = new(facts.Aggregate)
+	*v.Under, err = parseAggregate(param, under)
 	return v, err
 }
 
-func parseAggregate(function, argument string) (a facts.Aggregate, err error) {
-	names := []string{"count", "sum", "avg", "min", "max", "distinct", "p50", "p95"}
-	switch {
-	case quantileSyntax.MatchString(function):
-		a.Function = facts.Quantile
-		a.Quantile, _ = strconv.ParseFloat(function[1:]+"e-2", 64) // the pattern admits only numbers
-	case slices.Contains(names, function):
-		a.Function = facts.Function(function)
-	default:
-		return a, unknown("value", "function", function, names)
+func parseAggregate(param, text string) (a facts.Aggregate, err error) {
+	written, ok := expr.ParseAggregate(text)
+	if !ok {
+		return a, invalid(param, "invalid value %.64q (examples: count, sum(total), rate=count(if paid)/count)", text)
 	}
-	field, conditions, _ := strings.Cut(" "+strings.TrimSpace(argument), " if ")
-	a.Field = strings.TrimSpace(field)
-	a.Where, err = parseConditions("value", strings.Split(strings.ReplaceAll(conditions, " and ", ","), ","))
+
+	a.Function, a.Field = facts.Function(written.Function), written.Argument
+	if quantile, ok := expr.Percentile(written.Function); ok {
+		a.Function, a.Quantile = facts.Quantile, quantile
+	} else if !slices.Contains(expr.AggregateNames, written.Function) {
+		return a, unknown(param, "function", written.Function, expr.AggregateNames)
+	}
+
+	// Here, and may also join conditions in the short form, unless an or beside it would bind less.
+	conditions := []string{written.If}
+	if parts := expr.Split(written.If, " and "); slices.ContainsFunc(parts, isShort) &&
+		!slices.ContainsFunc(parts, func(part string) bool { return !isShort(part) && isLoose(part) }) {
+		conditions = parts
+	}
+	a.Where, err = query.ParseWhere(conditions)
+	if refusal, ok := query.IsParam(err); ok {
+		refusal.Param = param
+	}
 	return a, err
+}
+
+func isShort(condition string) bool {
+	first, _, _ := strings.Cut(condition, ",")
+	_, ok := expr.ParseShort(first)
+	return ok
+}
+
+// isLoose reports whether an expression may have an operator that binds less than and.
+func isLoose(source string) bool {
+	return strings.ContainsAny(source, "?|") || slices.Contains(strings.FieldsFunc(source, func(r rune) bool {
+		return !unicode.IsLetter(r)
+	}), "or")
 }
 
 // unknown returns an error that suggests the closest name, or else lists them all.

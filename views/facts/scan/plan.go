@@ -78,8 +78,7 @@ func newPlan(src facts.Source, q facts.Query, e Engine) (*plan, error) {
 }
 
 func (p *plan) isMoney(field string) bool {
-	i := p.src.Schema().Index(p.read.Table, field)
-	return i >= 0 && p.src.Schema().Columns[p.read.Table][i].Kind == facts.Money
+	return KindOf(p.src.Schema(), p.read.Table, field) == facts.Money
 }
 
 func (p *plan) readsMoney(a facts.Aggregate) bool {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"weir/internal/domain/expr"
 	"weir/internal/domain/metric"
 	"weir/internal/event"
 	"weir/views/facts"
@@ -50,6 +51,7 @@ type ranking struct {
 	p            *plan
 	best         best[ranked]
 	order        []sortKey
+	having       *having
 	total, bytes int
 	peak         int // the most groups that were kept at once
 }
@@ -66,7 +68,10 @@ func newRanking(p *plan, q facts.Query) (*ranking, error) {
 	if p.window != nil {
 		names = append(names, "start")
 	}
-	names = append(names, p.result.By...)
+	for _, by := range p.result.By {
+		name, _ := expr.CutName(by)
+		names = append(names, name)
+	}
 	for _, v := range q.Values {
 		names = append(names, v.Name)
 	}
@@ -83,7 +88,10 @@ func newRanking(p *plan, q facts.Query) (*ranking, error) {
 	for i := range p.keys {
 		r.order = append(r.order, sortKey{i, 1})
 	}
-	return r, nil
+
+	var err error
+	r.having, err = newHaving(p, q)
+	return r, err
 }
 
 // reset forgets the groups that were added.
@@ -110,6 +118,9 @@ func (r *ranking) compare(a, b ranked) (order int) {
 
 // add copies a group if it may be part of the result.
 func (r *ranking) add(g ranked) error {
+	if !r.having.keeps(g) {
+		return nil
+	}
 	if r.total++; !r.best.wants(g) {
 		return nil
 	}

@@ -25,6 +25,8 @@ type statement struct {
 	names   map[*column]string // of the columns that were written
 	rates   *rateTable         // nil unless money is converted
 	key     string             // see rateKey
+
+	currencyCodes string // see exponentOf
 }
 
 func newStatement(f *frame, db Database) *statement {

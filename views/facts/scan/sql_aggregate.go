@@ -132,7 +132,12 @@ func (a *aggregation) groups(p *plan) (string, error) {
 		}
 		outer = append(outer, fmt.Sprintf("reinterpretAsInt64(toFloat64(%s) AS v%d)", value, i))
 	}
-	if outer = append(outer, "toInt64(count() OVER ())"); a.rates != nil {
+	passes, order := "1", p.ranking.orderBy()
+	if h := p.ranking.having; h != nil { // the other groups come last but stay, for the totals of the conversion
+		passes = h.sql(p, a.statement)
+		order = slices.Insert(order, 0, "not("+passes+")")
+	}
+	if outer = append(outer, "toInt64(countIf("+passes+") OVER ())"); a.rates != nil {
 		outer = append(outer, a.conversionTotals()...)
 	}
 	merged, prefix := slices.Clone(keys), []string{"a", "s"}[bit(a.byOrder)]
@@ -146,7 +151,7 @@ func (a *aggregation) groups(p *plan) (string, error) {
 			clause("GROUP BY", append(slices.Clip(keys), a.db.OrderKey())))
 	}
 	return fmt.Sprintf("SELECT %s\nFROM (%s%s)%s\nLIMIT %d", strings.Join(slices.Concat(keys, outer), ", "), sql,
-		clause("GROUP BY", keys), clause("ORDER BY", p.ranking.orderBy()), p.ranking.mostGroups()), err
+		clause("GROUP BY", keys), clause("ORDER BY", order), p.ranking.mostGroups()), err
 }
 
 func clause(keyword string, list []string) string {

@@ -25,9 +25,8 @@ var exponents = sync.OnceValues(func() (codes []string, decimals []int64) {
 
 func inMajorUnits(amount, currency *column) expression {
 	return func(s *statement) string {
-		codes, decimals := exponents()
-		factor := s.alias(s.format("toInt64(intExp10(%d - transform(upper(%s), %s, [%s], 0)))", majorDecimals, currency,
-			s.texts(codes...), integers(decimals)))
+		exponent := s.exponentOf(s.format("%s", currency))
+		factor := s.alias(fmt.Sprintf("toInt64(intExp10(%d - greatest(%s, 0)))", majorDecimals, exponent))
 		limit := s.alias(fmt.Sprintf("intDiv(toInt64(%d), %s)", highest, factor))
 		return s.format("if(%s, least(greatest(%s, -%s), %[3]s) * %s, %[2]s)", known(amount).sql, amount, limit, factor)
 	}

@@ -176,7 +176,7 @@ func (t *tracker) release() {
 	t.block, t.rows, t.batch, t.subset = nil, nil, nil, nil
 	t.grouper.vectors, t.grouper.ofRow, t.grouper.combinations = nil, nil, nil
 	for _, c := range t.columns {
-		c.computed, c.rewritten = nil, nil
+		c.computed, c.rewritten, c.loaded = nil, nil, facts.Vector{}
 	}
 }
 

@@ -2,11 +2,13 @@ package definitions
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	"weir/internal/domain/access"
+	"weir/internal/domain/expr"
 	"weir/internal/domain/metric"
 	"weir/internal/event"
 	"weir/topology/rulebook"
@@ -44,7 +46,7 @@ var masks = []route.Mask{
 	route.Shows[definitionOutput]("ETag"),
 	route.Edits("Author Comment Problem", func(_ *personal.Mask, d *Definitions) { bodies.HideComment(&d.Comment) }),
 	route.Edits("Name Description Kind Unit On Labels Windows Text Author",
-		func(_ *personal.Mask, d *Definition) { bodies.HideDefinition(&d.Text) }),
+		func(_ *personal.Mask, d *Definition) { bodies.HideRule(&d.Text) }),
 	route.Edits("Name Topic Metrics Text Author",
 		func(_ *personal.Mask, d *OutputDefinition) { bodies.HideDefinition(&d.Text) }),
 }
@@ -205,18 +207,48 @@ type MetricSource struct {
 	On     string   `json:"on" example:"order.created"`
 	Each   string   `json:"each" enum:",item,seller" doc:"count once per order line or seller; empty: once per event"`
 	Labels []string `json:"labels" doc:"labels available to metrics on this source, including custom fields"`
+	Fields []int    `json:"fields" doc:"what its expressions can read, as indexes into terms"`
+}
+
+// MetricTerm is a name that a metric's expressions can use.
+type MetricTerm struct {
+	Kind string `json:"kind" enum:"field,function,operator,aggregate"`
+	Name string `json:"name"`
+	Type string `json:"type,omitempty" doc:"number, money, string, condition, time or duration"`
+	Help string `json:"help,omitempty"`
 }
 
 type metricSourcesOutput struct {
 	Body struct {
 		Sources []MetricSource `json:"sources"`
+		Terms   []MetricTerm   `json:"terms"`
 	}
 }
 
 func (s *Routes) listMetricSources(context.Context, *struct{}) (*metricSourcesOutput, error) {
 	out := &metricSourcesOutput{}
+	indexOf := func(t MetricTerm) int {
+		if !slices.Contains(out.Body.Terms, t) {
+			out.Body.Terms = append(out.Body.Terms, t)
+		}
+		return slices.Index(out.Body.Terms, t)
+	}
 	for _, source := range metric.Sources() {
-		out.Body.Sources = append(out.Body.Sources, MetricSource(source))
+		one := MetricSource{On: source.On, Each: source.Each, Labels: source.Labels}
+		for _, f := range source.Fields {
+			one.Fields = append(one.Fields, indexOf(MetricTerm{"field", f.Name, f.Type.Name(), f.Help}))
+		}
+		out.Body.Sources = append(out.Body.Sources, one)
+	}
+
+	for _, name := range slices.Sorted(maps.Keys(expr.Functions)) {
+		indexOf(MetricTerm{"function", name, expr.Functions[name].Gives.Name(), expr.Functions[name].Help})
+	}
+	for _, o := range expr.Operators {
+		indexOf(MetricTerm{Kind: "operator", Name: o.Name, Help: o.Help})
+	}
+	for _, form := range metric.ValueForms {
+		indexOf(MetricTerm{Kind: "aggregate", Name: form.Text, Help: form.Help})
 	}
 	return out, nil
 }

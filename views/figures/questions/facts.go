@@ -9,6 +9,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"weir/internal/domain/expr"
 	"weir/internal/domain/metric"
 	"weir/internal/lib/zones"
 	"weir/views/facts"
@@ -114,7 +115,7 @@ func (s *Routes) unchecked() figures.Unchecked {
 
 // FactFilter has the parameters that select rows of facts.
 type FactFilter struct {
-	Where []string `query:"where,explode" doc:"a condition such as country:DE, country!:DE, total>=100 or product~mug, with money in major units. Several values for one field are alternatives; otherwise all conditions must hold" example:"country:DE"`
+	Where []string `query:"where,explode" doc:"a condition such as country:DE, country!:DE, total>=100 or product~mug, or an expression such as total > 100 and not paid, with money in major units. Several values for one field are alternatives; otherwise all conditions must hold" example:"country:DE"`
 	From  string   `query:"from" doc:"RFC 3339, a date, now-30d (now is the watermark of the metrics) or wall-1h (the server's clock)" example:"now-30d"`
 	To    string   `query:"to" doc:"exclusive; same formats as from"`
 	Zone  string   `query:"tz" maxLength:"64" doc:"IANA time zone for dates and windows; defaults to the shop's" example:"Europe/Madrid"`
@@ -148,7 +149,7 @@ func (s *Routes) factConditions(ctx context.Context, where []string) ([]facts.Co
 	if route.Hides(ctx) {
 		where = route.SentParams(ctx)["where"]
 	}
-	conditions, err := scan.ParseWhere(where)
+	conditions, err := query.ParseWhere(where)
 	if err != nil {
 		return nil, s.Problem(err)
 	}
@@ -164,7 +165,7 @@ func (s *Routes) MayAsk(ctx context.Context, schema *facts.Schema, q *facts.Quer
 	aggregates, conditions := figures.Parts(*q)
 	shown := append(slices.Clone(q.By), q.Time) // a query can only sort by what it shows
 	for _, a := range aggregates {
-		if a.Function != facts.Count && a.Function != facts.Distinct {
+		if a.Function != facts.Count && a.Function != facts.Distinct || !expr.IsName(a.Field) {
 			shown = append(shown, a.Field)
 		}
 	}
@@ -173,8 +174,10 @@ func (s *Routes) MayAsk(ctx context.Context, schema *facts.Schema, q *facts.Quer
 			shown = append(shown, c.Field)
 		}
 	}
-	if i := slices.IndexFunc(shown, func(field string) bool { return figures.IsPersonal(schema, field) }); i >= 0 {
-		return huma.Error403Forbidden(shown[i] + " is personal data: " + s.NeedsPersonalData(ctx).Error())
+	for _, name := range facts.FieldsIn(shown...) {
+		if figures.IsPersonal(schema, name) {
+			return huma.Error403Forbidden(name + " is personal data: " + s.NeedsPersonalData(ctx).Error())
+		}
 	}
 	return nil
 }
@@ -196,7 +199,12 @@ func revealCondition(mask *personal.Mask, c facts.Condition) bool {
 // Call it after MayAsk, which reveals masks.
 func QuerySubjects(q facts.Query) (about []string) {
 	fields := slices.Clone(q.By)
-	_, conditions := figures.Parts(q)
+	aggregates, conditions := figures.Parts(q)
+	for _, a := range aggregates {
+		if !expr.IsName(a.Field) {
+			fields = append(fields, a.Field)
+		}
+	}
 	for _, c := range conditions {
 		if c.Operator != facts.Is || c.Field != "customer" && c.Field != "customer_id" {
 			fields = append(fields, c.Field)
@@ -206,8 +214,8 @@ func QuerySubjects(q facts.Query) (about []string) {
 			about = append(about, "customer:"+id)
 		}
 	}
-	return append(about, slices.DeleteFunc(fields, func(field string) bool {
-		return field != "customer" && !personal.IsLabel(field) && !personal.IsLabel(strings.TrimPrefix(field, "own_"))
+	return append(about, slices.DeleteFunc(facts.FieldsIn(fields...), func(field string) bool {
+		return field != "customer" && !metric.IsPersonalLabel(field) && !metric.IsPersonalLabel(strings.TrimPrefix(field, "own_"))
 	})...)
 }
 

@@ -68,6 +68,7 @@ type FigureInfo struct {
 	Description string      `json:"description"`
 	Kind        metric.Kind `json:"kind"`
 	Unit        string      `json:"unit"`
+	Quantile    *float64    `json:"quantile,omitempty" doc:"of a minimum (0), percentile or maximum (1): the one that is its value"`
 	Table       string      `json:"table" doc:"the table that it counts; for a ratio, that of its numerator"`
 	Fields      []string    `json:"fields" doc:"the fields for by and where"`
 	Live        bool        `json:"live" doc:"it is also a windowed metric"`
@@ -122,7 +123,7 @@ func (s *Routes) describe(schema *facts.Schema, set *metric.Set) *described {
 	for _, f := range figures.All(set) {
 		out.figures = append(out.figures, FigureInfo{Name: f.Name, Description: f.Help, Kind: f.Kind, Unit: f.Unit,
 			Table: f.Over[0].Table.String(), Fields: f.Fields(schema), Live: set.Lookup(f.Name) != nil,
-			Stock: f.IsStock, Normal: f.LaterField(set, nil) == "",
+			Quantile: f.Quantile, Stock: f.IsStock, Normal: f.LaterField(set, nil) == "",
 			Title: figures.Title(f.Name), Listed: figures.IsListed(set, f.Name), ReplacedBy: figures.ReplacedBy(set, f.Name)})
 	}
 	s.overview.described.Store(out)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"weir/internal/domain/expr"
 	"weir/internal/lib/fair"
 	"weir/views/facts"
 	"weir/views/facts/scan"
@@ -20,8 +21,9 @@ import (
 
 type factsInput struct {
 	Table   string   `path:"table" maxLength:"32" doc:"orders, items or events" example:"orders"`
-	Values  []string `query:"value,explode" doc:"a column of the result: count (the default), sum(f), avg(f), min(f), max(f), distinct(f) or a quantile such as p95(f). It can have a name, conditions and a divisor, as in paid=count(if paid:true)/count" example:"sum(total)"`
-	By      []string `query:"by,explode" doc:"comma-separated fields to group by" example:"country"`
+	Values  []string `query:"value,explode" doc:"a column of the result: count (the default), sum(f), avg(f), min(f), max(f), distinct(f) or a quantile such as p95(f), where f is a field or an expression. It can have a name, conditions and a divisor, as in paid=count(if paid:true)/count" example:"sum(total)"`
+	By      []string `query:"by,explode" doc:"comma-separated fields or expressions to group by. An expression can have a name, as in large=total > 100" example:"country"`
+	Having  string   `query:"having" doc:"a condition on aggregates, or on the names of values, that selects rows of the result" example:"count >= 20"`
 	Window  string   `query:"window" maxLength:"32" doc:"also groups by time: hour, day, week, month, quarter, year, or a duration such as 5m" example:"month"`
 	Time    string   `query:"time" maxLength:"64" doc:"the field that from, to and window apply to; defaults to created_at, or to at for events"`
 	Sort    []string `query:"sort,explode" doc:"comma-separated columns; a leading minus sorts in descending order"`
@@ -98,8 +100,9 @@ func (s *Routes) queryFacts(ctx context.Context, in *factsInput) (*factRowsOutpu
 		Rows: make([]FactRow, len(result.Groups)), Total: result.Total, KeptSince: bodies.Instant(extent.KeptSince),
 		Partial: extent.Partial, Warnings: append([]string{}, r.Warnings...), Meta: meta,
 		Notes: figures.Notes(r.Warnings, r.Weighed)}
+	labels, _ := figures.LabelNames(result.By) // parseFacts has checked them
 	for i, g := range result.Groups {
-		out.Rows[i] = factRow(&q, &result, g)
+		out.Rows[i] = factRow(&q, &result, labels, g)
 	}
 	return &factRowsOutput{out}, nil
 }
@@ -137,6 +140,15 @@ func (s *Routes) parseFacts(ctx context.Context, in *factsInput) (facts.Query, e
 		}
 		q.Values = append(q.Values, v)
 	}
+	if in.Having != "" {
+		err = scan.AddHaving(&q, in.Having)
+	}
+	if err == nil {
+		_, err = figures.LabelNames(q.By)
+	}
+	if err != nil {
+		return q, s.Problem(err)
+	}
 	return q, nil
 }
 
@@ -144,14 +156,14 @@ func factColumns(schema *facts.Schema, q *facts.Query, result *facts.Result) (co
 	if q.Window != "" {
 		columns = append(columns, FactColumn{"start", string(facts.Time), "start"})
 	}
-	kinds := map[string]facts.Kind{}
-	for _, c := range scan.Fields(schema, q.Table) {
-		kinds[c.Name] = c.Kind
-	}
-	for _, name := range result.By {
-		columns = append(columns, FactColumn{name, string(kinds[name]), "label"})
+	for _, entry := range result.By {
+		name, source := expr.CutName(entry)
+		columns = append(columns, FactColumn{name, string(scan.KindOf(schema, q.Table, source)), "label"})
 	}
 	for i, v := range q.Values {
+		if v.IsHidden {
+			continue
+		}
 		kind := string(result.Kinds[i])
 		if v.Under != nil && result.Kinds[i] == facts.Number {
 			kind = "ratio"
@@ -161,13 +173,13 @@ func factColumns(schema *facts.Schema, q *facts.Query, result *facts.Result) (co
 	return columns
 }
 
-func factRow(q *facts.Query, result *facts.Result, g facts.Group) FactRow {
+func factRow(q *facts.Query, result *facts.Result, labels []string, g facts.Group) FactRow {
 	row := FactRow{Labels: make(map[string]string, len(g.Labels)), Values: make(map[string]any, len(g.Values))}
 	row.Estimate = result.Approximate
 	if q.Window != "" {
 		row.Start = new(time.UnixMilli(g.Start).In(q.Zone))
 	}
-	for i, name := range result.By {
+	for i, name := range labels {
 		row.Labels[name] = g.Labels[i]
 	}
 	if row.Currency = row.Labels[facts.Currency]; result.Converted != nil {
@@ -177,6 +189,8 @@ func factRow(q *facts.Query, result *facts.Result, g facts.Group) FactRow {
 	for i, v := range g.Values {
 		var value any = v
 		switch kind := result.Kinds[i]; {
+		case q.Values[i].IsHidden:
+			continue
 		case math.IsNaN(v) || math.IsInf(v, 0):
 			value = nil
 		case kind == facts.Money:

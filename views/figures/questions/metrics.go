@@ -179,6 +179,7 @@ type MetricInfo struct {
 	Description string       `json:"description"`
 	Kind        metric.Kind  `json:"kind"`
 	Unit        string       `json:"unit"`
+	Quantile    *float64     `json:"quantile,omitempty" doc:"of a minimum (0), percentile or maximum (1): the one that is its value"`
 	Labels      []string     `json:"labels"`
 	Windows     []WindowInfo `json:"windows"`
 	Derived     bool         `json:"derived" doc:"computed from other metrics at query time"`
@@ -227,12 +228,12 @@ func (s *Routes) listMetrics(ctx context.Context, in *route.Freshness) (*metrics
 	for _, name := range s.Catalogue.Names() {
 		d := s.Catalogue.Get(name)
 		info := MetricInfo{Name: d.Name, Title: figures.Title(d.Name), Description: d.Help, Kind: d.Kind, Unit: d.Unit,
-			Labels: slices.Clone(d.Labels), Derived: d.Derived != nil}
+			Labels: slices.Clone(d.Labels), Derived: d.Rows() == nil, Quantile: d.Quantile}
 		for _, w := range d.Windows {
 			window := WindowInfo{Name: w.Name, Kind: w.Kind.String(), LengthSeconds: int64(w.Size / time.Second),
 				EverySeconds: int64(w.Advance / time.Second), KeptSeconds: int64(w.Retention / time.Second)}
 			if !info.Derived {
-				window.CountedSince = bodies.Instant(int64(progress.CountedSince(d, w, s.Now())))
+				window.CountedSince = bodies.Instant(int64(progress.CountedSince(d.Rows(), w, s.Now())))
 			}
 			info.Windows = append(info.Windows, window)
 		}

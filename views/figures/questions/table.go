@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"weir/internal/domain/metric"
+	"weir/views/figures"
 	"weir/views/query"
 	"weir/views/route"
 	"weir/views/route/personal"
@@ -106,7 +107,7 @@ func (m metricTable) each(row func(cells []any, line any) error) error {
 					cells = append(cells, route.Decimals{Exponent: s.Exponent})
 				}
 				for _, q := range quantiles {
-					cells = append(cells, p.Quantiles[q])
+					cells = append(cells, m.quantile(&s, p.Quantiles[q]))
 				}
 				if m.Kind == metric.Top {
 					cells = append(cells, e.Value, e.Count, e.Error)
@@ -139,6 +140,13 @@ func (m metricTable) value(s *query.Series, v any) any {
 	}
 	if text, ok := v.(string); ok {
 		return json.Number(text)
+	}
+	return v
+}
+
+func (m metricTable) quantile(s *query.Series, v float64) any {
+	if m.Unit == metric.Money {
+		return m.value(s, figures.Integer(v))
 	}
 	return v
 }

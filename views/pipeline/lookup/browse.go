@@ -92,10 +92,10 @@ func (q *question) shownKeys(t tables.Table, keys []string, prefix string) (show
 func (q *question) metricKeys(t tables.Table) (keys []string, err error) {
 	name, rest, _ := strings.Cut(q.text, "/")
 	set := q.Catalogue.Set()
-	m := set.Lookup(name)
-	if m == nil || m.Derived != nil {
+	m := set.Lookup(name).Rows()
+	if m == nil {
 		for _, m := range set.Metrics() {
-			if m.Derived == nil && strings.HasPrefix(m.Name, q.text) {
+			if m.Rows() != nil && strings.HasPrefix(m.Name, q.text) {
 				keys = append(keys, m.Name+"/")
 			}
 		}

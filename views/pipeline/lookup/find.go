@@ -200,7 +200,7 @@ func (q *question) explainAbsence(tables []tables.Table) {
 func (q *question) definitionOf(key string, data []byte) (*metric.Metric, []string) {
 	plain, _ := metric.CutShape(key)
 	parsed, err := metric.ParseKey(plain)
-	m := q.Catalogue.Set().Lookup(parsed.Metric)
+	m := q.Catalogue.Set().Lookup(parsed.Metric).Rows()
 	if err != nil || m == nil || len(LabelNames(m, parsed)) != len(parsed.Labels) {
 		return nil, nil
 	}

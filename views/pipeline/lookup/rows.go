@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"weir/internal/domain/field"
 	"weir/internal/domain/metric"
 	"weir/internal/domain/table"
 	"weir/internal/event"
@@ -44,7 +45,7 @@ func (q *question) decode(t tables.Table, key string, data []byte) (string, map[
 }
 
 func describeOrder(row *table.Order) string {
-	parts := []string{strings.ReplaceAll(metric.StatusOf(row), "_", " ")}
+	parts := []string{strings.ReplaceAll(field.StatusOf(row), "_", " ")}
 	if row.Created && row.HasTotal(false) {
 		parts = append(parts, event.FormatMoney(row.TotalMinor, row.Currency))
 	}
@@ -125,11 +126,15 @@ func describeCell(m *metric.Metric, cell *table.Cell, currency string) (string, 
 	v, err := m.Value(cell)
 	switch m.Kind {
 	case metric.Sum, metric.Top:
-		return "sum " + Amount(m, float64(v.Sum), currency) + ", count " + strconv.FormatInt(v.Count, 10), err
+		return "sum " + Amount(m, float64(v.Sum)/m.Scale(), currency) + ", count " + strconv.FormatInt(v.Count, 10), err
 	case metric.Distinct:
 		return strconv.FormatUint(v.Distinct, 10) + " distinct", err
 	case metric.Quantiles:
-		return "median " + Amount(m, v.P50, currency) + ", count " + strconv.FormatInt(v.Count, 10), err
+		name := "value "
+		if m.Quantile == nil {
+			name = "median "
+		}
+		return name + Amount(m, v.Main, currency) + ", count " + strconv.FormatInt(v.Count, 10), err
 	}
 	return "count " + strconv.FormatInt(v.Count, 10), err
 }

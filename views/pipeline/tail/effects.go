@@ -69,7 +69,7 @@ func (t *trace) addWindows(counts *metric.Accumulator) error {
 		if err != nil {
 			return err
 		}
-		m := set.Lookup(parsed.Metric)
+		m := set.Lookup(parsed.Metric).Rows()
 		w := PathWindow{Metric: m.Name, Window: parsed.Window, Key: key, Labels: map[string]string{}}
 		names, currency := lookup.LabelNames(m, parsed), ""
 		for i, name := range names {
@@ -131,7 +131,7 @@ func (w *PathWindow) setChange(m *metric.Metric, cell *table.Cell, currency stri
 
 	switch m.Kind {
 	case metric.Sum, metric.Top:
-		w.Sum, w.Change = v.Sum, lookup.Amount(m, float64(v.Sum), currency)
+		w.Sum, w.Change = v.Sum, lookup.Amount(m, float64(v.Sum)/m.Scale(), currency)
 		if v.Sum >= 0 {
 			w.Change = "+" + w.Change
 		}

@@ -13,7 +13,7 @@ import (
 	"weir/internal/domain/access"
 	"weir/internal/domain/alert"
 	"weir/internal/domain/assessment"
-	"weir/internal/domain/metric"
+	"weir/internal/domain/field"
 	"weir/internal/domain/outcome"
 	"weir/internal/domain/table"
 	"weir/internal/event"
@@ -96,7 +96,7 @@ type OrderSummary struct {
 
 // SummaryOf describes an order for a list.
 func SummaryOf(id string, row *table.Order) OrderSummary {
-	o := OrderSummary{OrderID: id, Number: row.Number, Status: metric.StatusOf(row), LastEventAt: Instant(row.LastAtMs),
+	o := OrderSummary{OrderID: id, Number: row.Number, Status: field.StatusOf(row), LastEventAt: Instant(row.LastAtMs),
 		Attributes: AttributesOf(row.AttributeValues()), RiskStatus: outcome.StatusOf(row)}
 	if row.Created {
 		created := event.UnixMilli(row.CreatedAtMs).Time()

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"weir/internal/domain/expr"
+	"weir/internal/domain/field"
 	"weir/internal/domain/metric"
 	"weir/internal/domain/rule"
 	"weir/internal/event"
@@ -19,11 +21,11 @@ func IsKind(kind string) bool { return !slices.Contains(harmlessKinds, kind) }
 // Names reports whether a metric exposes personal data: it has customer ids as a label, or is a top list of customer
 // ids, of BINs or of a personal custom field.
 func Names(m *metric.Metric) bool {
-	return slices.Contains(m.Labels, "customer_id") || m.Kind == metric.Top && IsLabel(m.Of)
+	return slices.Contains(m.Labels, "customer_id") || m.Kind == metric.Top && metric.IsPersonalLabel(m.Of)
 }
 
 // isBIN reports whether a metric's field is the card's BIN, which rules call card.bin.
-func isBIN(field string) bool { return field == "bin" && event.AttributeOf(field) == nil }
+func isBIN(name string) bool { return name == field.BIN && event.AttributeOf(name) == nil }
 
 // Entity masks the id in a kind:id string if the kind is personal. A nil Mask returns text unchanged.
 func (m *Mask) Entity(text string) string {
@@ -34,26 +36,19 @@ func (m *Mask) Entity(text string) string {
 	return kind + ":" + m.Hide(id)
 }
 
-// IsLabel reports whether the values of a metric label or table column are personal data. Labels leave out the object
-// that their field is in, so bin is card.bin, unless a custom field has that name.
-func IsLabel(name string) bool {
-	for _, object := range []string{"", "client.", "card."} {
-		if privacy := event.PrivacyOf(object + name); privacy != event.Unknown {
-			return privacy == event.Personal
-		}
-	}
-	return false
-}
-
 // Guesses reports whether the where parameter of a metric query compares a personal label with anything but a mask. The
 // answer would confirm a guess. Call it before the masks are revealed.
 func (m *Mask) Guesses(params map[string][]string) bool {
-	for condition := range strings.SplitSeq(strings.Join(params["where"], ","), ",") {
-		label, value, _ := strings.Cut(condition, ":")
+	for _, condition := range field.SplitWhere(params["where"]) {
+		short, _ := expr.ParseShort(condition)
+		if short.Operator != ":" { // only the facts answer it, and they have a check of their own
+			continue
+		}
+		label, value := short.Field, short.Value
 		if plain, err := url.PathUnescape(value); err == nil && (plain == metric.None || plain == metric.Other) {
 			continue
 		}
-		if !IsLabel(label) {
+		if !metric.IsPersonalLabel(label) {
 			continue
 		}
 		if _, isMask := m.RevealWhole(value); !isMask {
@@ -66,7 +61,7 @@ func (m *Mask) Guesses(params map[string][]string) bool {
 // Label masks the value of a field, metric label or table column if it is personal or free text. A nil Mask returns
 // value unchanged.
 func (m *Mask) Label(name, value string) string {
-	if m != nil && (IsLabel(name) || metric.Shown(name, value) != value) {
+	if m != nil && (metric.IsPersonalLabel(name) || metric.Shown(name, value) != value) {
 		return m.Hide(value)
 	}
 	return value

@@ -16,6 +16,10 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+
+	"weir/internal/domain/expr"
+	"weir/internal/domain/field"
+	"weir/internal/domain/metric"
 )
 
 // Mask replaces strings with masks that only the server can decrypt. The same string always gets the same mask, so
@@ -136,9 +140,9 @@ func (m *Mask) Hide(text string) string {
 
 var masks = regexp.MustCompile(maskPrefix + `[A-Za-z0-9_-]{12,}`)
 
-// filters lists the parameters that search for people or their cards, devices and so on. In any other parameter, a mask
-// is treated as plain text.
-var filters = []string{"entity", "q", "prefix", "where", "cursor", "about"}
+// filters lists the parameters that search for people or their cards, devices and so on, apart from where. In any other
+// parameter, a mask is treated as plain text.
+var filters = []string{"entity", "q", "prefix", "cursor", "about"}
 
 // MaskedSearch is the parameter that RevealFilters adds if q had a mask. The search must then match only personal ids.
 // If it also found the order whose id is the same text, its result would show what the mask stands for.
@@ -148,11 +152,10 @@ const MaskedSearch = "q_had_mask"
 // found any. If so, error messages must not echo the request. A mask stays closed where it stands for something that
 // responses show in plain text, such as a coupon or an order's id.
 func (m *Mask) RevealFilters(params map[string][]string) (found bool) {
+	found = m.revealConditions(params["where"])
 	for _, name := range filters {
 		for i, text := range params[name] {
-			if name == "where" {
-				params[name][i] = m.revealConditions(text, &found)
-			} else if kind, _, _ := strings.Cut(text, ":"); name != "entity" || IsKind(kind) {
+			if kind, _, _ := strings.Cut(text, ":"); name != "entity" || IsKind(kind) {
 				if params[name][i] = m.Reveal(text, &found); name == "q" && params[name][i] != text {
 					m.noteMaskedSearch(params)
 				}
@@ -170,25 +173,30 @@ func (m *Mask) noteMaskedSearch(params map[string][]string) {
 	}
 }
 
-var (
-	equality    = regexp.MustCompile(`^(?:own_)*([\w.]+)!?:`)
-	inCondition = strings.NewReplacer("%", "%25", ",", "%2C")
-)
+var equality = regexp.MustCompile(`^\s*(?:own_)*([\w.]+)\s*!?:`)
 
-// revealConditions reveals the masks that a list of conditions compares with personal fields. It escapes the values,
-// or the text after a comma would become a condition of its own.
-func (m *Mask) revealConditions(list string, found *bool) string {
-	conditions := strings.Split(list, ",")
+// revealConditions reveals, in place, the masks that conditions compare with personal fields, and reports whether there
+// were any. It escapes the values, or the text after a comma would become a condition of its own.
+func (m *Mask) revealConditions(where []string) (found bool) {
+	if !slices.ContainsFunc(where, masks.MatchString) {
+		return false
+	}
+
+	conditions := field.SplitWhere(where)
 	for i, text := range conditions {
-		field, _, _ := strings.Cut(text, ":")
+		written, _, _ := strings.Cut(text, ":")
 		if name := equality.FindStringSubmatch(text); name != nil &&
-			(name[1] == "customer" || IsLabel(name[1]) || IsLabel(field)) {
+			(name[1] == field.Customer || metric.IsPersonalLabel(name[1]) || metric.IsPersonalLabel(written)) {
 			conditions[i] = masks.ReplaceAllStringFunc(text, func(mask string) string {
-				return inCondition.Replace(m.Reveal(mask, found))
+				return expr.Escape(m.Reveal(mask, &found))
 			})
 		}
 	}
-	return strings.Join(conditions, ",")
+	if found {
+		clear(where)
+		where[0] = strings.Join(conditions, ",")
+	}
+	return found
 }
 
 // Reveal replaces each valid mask in text with its real value. It sets *found to true if there was at least one.

@@ -75,6 +75,12 @@ func valueOf(p query.Point) float64 {
 	return v
 }
 
+// isDistribution reports whether it is up to a panel which of a metric's quantiles it shows.
+func (c *composer) isDistribution(name string) bool {
+	def := c.Catalogue.Set().Lookup(name)
+	return c.kindOf(name) == metric.Quantiles && (def == nil || def.Quantile == nil)
+}
+
 func (c *composer) kindOf(name string) metric.Kind {
 	if def := c.Catalogue.Set().Lookup(name); def != nil {
 		return def.Kind
@@ -90,7 +96,7 @@ func (c *composer) read(ctx context.Context, p boardPanel, period mail.Period, w
 		params.Set("convert", "true")
 	}
 	kind := c.kindOf(p.Metric)
-	if kind == metric.Quantiles {
+	if c.isDistribution(p.Metric) {
 		params.Set("quantiles", cmp.Or(p.Quantile, "0.5"))
 	}
 	if len(p.By) > 0 && kind != metric.Top && p.Show != "funnel" {

@@ -35,7 +35,7 @@ func (c *composer) titleOf(p boardPanel) string {
 		return "Top products"
 	}
 	title := titleOfField(p.Metric)
-	if c.kindOf(p.Metric) == metric.Quantiles {
+	if c.isDistribution(p.Metric) {
 		quantile := map[string]string{"0.9": "p90", "0.95": "p95", "0.99": "p99"}[p.Quantile]
 		title = cmp.Or(quantile, "Median") + " " + strings.ToLower(title)
 	}

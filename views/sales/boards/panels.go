@@ -10,10 +10,10 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"weir/internal/domain/expr"
 	"weir/internal/domain/metric"
 	"weir/topology/rulebook"
 	"weir/views/query"
-	"weir/views/route/personal"
 )
 
 const (
@@ -109,14 +109,15 @@ func (p *Panel) checkQuery(catalogue *query.Catalogue) error {
 		return invalid("quantile", "%s has no quantiles", p.Metric)
 	}
 	for _, filter := range p.Where {
-		label, _, _ := strings.Cut(filter, ":")
+		short, _ := expr.ParseShort(filter)
+		label := short.Field
 		// A comma would hide a second filter from the check below.
 		if label == "" || strings.Contains(filter, ",") || len(filter) > maxFilterBytes {
 			return invalid("where", "each filter must be one label:value of up to %d bytes; write a comma as %%2C",
 				maxFilterBytes)
 		}
 		// Every role sees panels.
-		if personal.IsLabel(label) {
+		if metric.IsPersonalLabel(label) {
 			return invalid("where", "%s is personal data, so a panel can't filter on it; remove this filter", label)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"weir/internal/domain/expr"
 	"weir/internal/domain/metric"
 	"weir/topology/rulebook"
 	"weir/views/facts"
@@ -81,7 +82,7 @@ func digest(value any) string {
 var condition = regexp.MustCompile(`^([\w.]+)(?:!?:|[<>]=?|~)([^,]*)$`)
 
 func isPersonal(field string) bool {
-	return personal.IsLabel(field) || figures.IsPersonal(facts.NewSchema().WithExtra(), field)
+	return metric.IsPersonalLabel(field) || figures.IsPersonal(facts.NewSchema().WithExtra(), field)
 }
 
 // isKnown reports whether a question, a metric or a list of orders has the field.
@@ -98,7 +99,7 @@ func isKnown(field string) bool {
 func checkConditions(where []string) error {
 	for _, text := range where {
 		m := condition.FindStringSubmatch(text)
-		if m == nil || len(text) > maxFilterBytes {
+		if _, isShort := expr.ParseShort(text); !isShort || m == nil || len(text) > maxFilterBytes {
 			return errors.New("each filter must be one short condition, such as country:FR; write a comma as %2C")
 		}
 		switch field, value := m[1], m[2]; {

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"weir/internal/domain/expr"
 	"weir/internal/domain/incident"
 	"weir/internal/domain/metric"
 	"weir/views/figures/normal"
@@ -150,9 +151,9 @@ func (m *Monitor) incident(r *Reading, old *record, at time.Time) incident.Incid
 	values := url.Values{}
 	for _, filter := range m.Where {
 		// Other comparisons than equality name no slice.
-		if label, escaped, ok := strings.Cut(filter, ":"); ok && !strings.ContainsAny(label, "!<>~") {
-			value, _ := url.PathUnescape(escaped) // the monitor has been checked
-			values.Add(strings.TrimSpace(label), value)
+		if short, _ := expr.ParseShort(filter); short.Operator == ":" {
+			value, _ := url.PathUnescape(short.Value) // the monitor has been checked
+			values.Add(short.Field, value)
 		}
 	}
 	for label, allowed := range values {

@@ -16,14 +16,15 @@ import (
 	"errors"
 	"net/url"
 	"strconv"
-	"strings"
 	"time"
 
+	"weir/internal/domain/expr"
+	"weir/internal/domain/field"
+	"weir/internal/domain/metric"
 	"weir/topology/rulebook"
 	"weir/views/facts"
 	"weir/views/figures"
 	"weir/views/query"
-	"weir/views/route/personal"
 	"weir/views/sales/incidents"
 	"weir/views/sales/monitors/monitor"
 )
@@ -105,26 +106,29 @@ func check(catalogue *query.Catalogue, m *monitor.Monitor, source string) (subje
 // other systems, where an erasure wouldn't reach them.
 func checkImpersonal(m *monitor.Monitor) error {
 	for _, condition := range conditionsOf(m) {
-		label := strings.TrimSpace(condition[:strings.IndexAny(condition+":", ":!<>~")])
-		if personal.IsLabel(label) || figures.IsPersonal(facts.NewSchema(), label) {
-			return &rulebook.FieldError{Field: "where",
-				Message: label + " is personal data; write a fraud rule to watch one person"}
+		if short, isShort := expr.ParseShort(condition); isShort {
+			condition = short.Field
+		}
+		for _, name := range facts.FieldsIn(condition) {
+			if metric.IsPersonalLabel(name) || figures.IsPersonal(facts.NewSchema(), name) {
+				return &rulebook.FieldError{Field: "where",
+					Message: name + " is personal data; write a fraud rule to watch one person"}
+			}
 		}
 	}
 	return nil
 }
 
 // conditionsOf returns the monitor's filters one by one, since a query also allows commas between them.
-func conditionsOf(m *monitor.Monitor) []string {
-	return strings.FieldsFunc(strings.Join(m.Where, ","), func(r rune) bool { return r == ',' })
-}
+func conditionsOf(m *monitor.Monitor) []string { return field.SplitWhere(m.Where) }
 
 // labelsOf returns the labels for which the monitor's filter allows exactly one value.
 func labelsOf(m *monitor.Monitor) map[string]string {
 	values, labels := url.Values{}, map[string]string{}
 	for _, condition := range conditionsOf(m) {
-		label, value, _ := strings.Cut(condition, ":")
-		values.Add(strings.TrimSpace(label), value)
+		if short, _ := expr.ParseShort(condition); short.Operator == ":" {
+			values.Add(short.Field, short.Value)
+		}
 	}
 	for label, all := range values {
 		if plain, err := url.PathUnescape(all[0]); err == nil && len(all) == 1 {

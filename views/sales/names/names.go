@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"weir/internal/domain/access"
+	"weir/internal/domain/field"
 	"weir/internal/domain/metric"
 	"weir/views/connections"
 	"weir/views/facts"
@@ -90,7 +91,7 @@ func (s *Routes) listNames(ctx context.Context, in *input) (*output, error) {
 			name.Name = "Customer of " + name.Name
 		}
 		// If the order's id was reused, the row is somebody else's.
-		if row != nil && row.Store != "" && (!isCustomer || metric.CustomerOf(row) == id) {
+		if row != nil && row.Store != "" && (!isCustomer || field.CustomerOf(row) == id) {
 			name.Admin = adminPage(row, stores(), isCustomer && !route.Hides(ctx))
 		}
 		out.Names[i] = name

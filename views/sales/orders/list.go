@@ -12,6 +12,7 @@ import (
 
 	"weir/internal/domain/access"
 	"weir/internal/domain/alert"
+	"weir/internal/domain/field"
 	"weir/internal/domain/metric"
 	"weir/internal/domain/outcome"
 	"weir/internal/domain/table"
@@ -256,7 +257,7 @@ func (s *Routes) orderQuery(ctx context.Context, in *orderListInput, watermark e
 		where = route.SentParams(ctx)["where"]
 	}
 	var err error
-	if q.Where, err = query.ParseWhere(where); err != nil {
+	if q.Where, err = query.ParseLabels(where); err != nil {
 		return nil, s.Problem(err)
 	}
 	if route.Hides(ctx) {
@@ -360,7 +361,7 @@ func (s *Routes) setMetricRange(q *orderlist.Query, in *orderListInput) error {
 
 func listedOrder(id string, o *table.Order) ListedOrder {
 	failure := orderlist.Last(o, event.PaymentFailed)
-	l := ListedOrder{ID: id, State: metric.StatusOf(o), CustomerID: o.CustomerId, Country: o.Country, Region: o.Region,
+	l := ListedOrder{ID: id, State: field.StatusOf(o), CustomerID: o.CustomerId, Country: o.Country, Region: o.Region,
 		Number: o.Number, Store: o.Store, Channel: o.Channel, Failed: failure != nil, DeclineCode: failure.GetReason(),
 		Refunded:   orderlist.Last(o, event.PaymentRefunded) != nil,
 		Disputed:   orderlist.Last(o, event.PaymentDisputed) != nil,

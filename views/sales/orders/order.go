@@ -14,9 +14,9 @@ import (
 	"weir/internal/domain/access"
 	"weir/internal/domain/alert"
 	"weir/internal/domain/assessment"
+	"weir/internal/domain/field"
 	"weir/internal/domain/lists"
 	"weir/internal/domain/marks"
-	"weir/internal/domain/metric"
 	"weir/internal/domain/outcome"
 	"weir/internal/domain/table"
 	"weir/internal/event"
@@ -293,10 +293,10 @@ func (s *Routes) getOrder(ctx context.Context, in *orderInput) (*orderOutput, er
 }
 
 func (s *Routes) orderOf(id string, partition int32, row *table.Order, meta query.Meta) Order {
-	o := Order{OrderID: id, Partition: partition, Status: metric.StatusOf(row), Meta: meta, Timeline: make([]Entry, 0, len(row.Entries)),
+	o := Order{OrderID: id, Partition: partition, Status: field.StatusOf(row), Meta: meta, Timeline: make([]Entry, 0, len(row.Entries)),
 		Attributes: bodies.AttributesOf(row.AttributeValues()),
 		State: OrderState{PaidAt: bodies.Instant(row.PaidAtMs), DispatchedAt: bodies.Instant(row.DispatchedAtMs),
-			DeliveredAt: bodies.Instant(metric.DeliveredAt(row)),
+			DeliveredAt: bodies.Instant(field.DeliveredAt(row)),
 			CancelledAt: bodies.Instant(row.CancelledAtMs), LastEventAt: bodies.Instant(row.LastAtMs),
 			Duplicates: row.Duplicates, Findings: append([]string{}, row.Findings...),
 			DeletedAt: bodies.Instant(row.DeletedAtMs()), Raised: make([]Raised, 0, len(row.Raised))}}

@@ -15,7 +15,7 @@ const (
 	theValue     part = iota // of counts, sums and distinct values
 	theEvents                // how many events a sum or a distribution is of
 	theQuantiles             // one series for each quantile
-	theSeconds               // the sum of a distribution
+	theSum                   // the sum of a distribution
 	theTop                   // one series for each of the most frequent values
 	theRatio
 )
@@ -105,24 +105,31 @@ func valueName(m *metric.Metric) string {
 	switch {
 	case m.Unit == metric.Seconds:
 		return prefix + m.Name + "_" + secondsUnit
-	case m.Kind == metric.Ratio && m.Unit != metric.Money:
+	case isShare(m):
 		return prefix + strings.TrimSuffix(m.Name, "_rate") + "_" + ratioUnit
 	}
 	return prefix + m.Name
 }
 
+// isShare reports whether a metric is a ratio without a unit.
+func isShare(m *metric.Metric) bool {
+	return m.Kind == metric.Ratio && m.Unit != metric.Money && (!m.IsAverage() || m.Unit == ratioUnit)
+}
+
 func valueForm(m *metric.Metric) *form {
 	f := &form{name: valueName(m), of: m, kind: "gauge", help: m.Help, money: m.Unit == metric.Money}
+	if m.Unit == metric.Seconds {
+		f.unit = secondsUnit
+	} else if isShare(m) {
+		f.unit = ratioUnit
+	}
 	switch m.Kind {
 	case metric.Quantiles:
-		f.part, f.unit, f.kind = theQuantiles, secondsUnit, "summary"
+		f.part, f.kind = theQuantiles, "summary"
 	case metric.Top:
 		f.part = theTop
 	case metric.Ratio:
 		f.part = theRatio
-		if m.Unit != metric.Money {
-			f.unit = ratioUnit
-		}
 		for _, p := range slices.Concat(m.Derived.Over, m.Derived.Under) {
 			f.money = f.money || p.Sum && p.Metric.Unit == metric.Money
 		}
@@ -155,7 +162,7 @@ func furtherForms(f *form) []*form {
 		}
 	case metric.Quantiles:
 		return []*form{
-			further(f.name+"_sum", theSeconds, true, "Sum of all observations. "+counted),
+			further(f.name+"_sum", theSum, true, "Sum of all observations. "+counted),
 			further(f.name+"_count", theEvents, true, "Number of observations. "+counted),
 		}
 	}
@@ -165,7 +172,7 @@ func furtherForms(f *form) []*form {
 // dense tells that a window without a row counts as 0, and not as unknown.
 func (f *form) dense() bool {
 	switch f.part {
-	case theValue, theEvents, theSeconds:
+	case theValue, theEvents, theSum:
 		return true
 	}
 	return false

@@ -21,8 +21,6 @@ const (
 	aliveWindows = 60
 	// leastHold is how long the newest sample of a short window holds.
 	leastHold = 5 * time.Minute
-
-	millisecondsInSecond = 1000
 )
 
 // hold is how long the newest sample of a series holds, unless another one or the end of the series comes before.
@@ -104,7 +102,7 @@ func (r *reader) lines(ctx context.Context, s *selection, from, to event.UnixMil
 // warnOfEstimates returns the warnings for series that were just read, if their rows have sketches or merged series.
 func (r *reader) warnOfEstimates(s *selection, series []*rows) (told notes) {
 	f := s.form
-	if len(series) > 0 && !f.fromFacts && f.of.IsEstimated() && f.part != theEvents && f.part != theSeconds {
+	if len(series) > 0 && !f.fromFacts && f.of.IsEstimated() && f.part != theEvents && f.part != theSum {
 		told = append(told, "the values of "+f.name+" are estimates; GET /v1/metrics/"+f.of.Name+
 			" answers from the facts where it can")
 	}
@@ -193,7 +191,7 @@ func (s *selection) scale(values []string) (float64, bool) {
 func (r *reader) build(s *selection, x *rows, span span, scale float64) ([]line, error) {
 	switch s.form.part {
 	case theQuantiles:
-		return r.quantiles(s, x, span)
+		return r.quantiles(s, x, span, scale)
 	case theTop:
 		return r.ranks(s, x, span)
 	}
@@ -234,19 +232,19 @@ func (s *selection) point(row *row, scale float64) (p point, ok bool, err error)
 	switch s.form.part {
 	case theEvents:
 		p.v = float64(row.count)
-	case theSeconds:
-		p.v = float64(row.sum) / millisecondsInSecond
+	case theSum:
+		p.v = float64(row.sum) / s.form.of.Scale() / scale
 	case theRatio:
 		if row.count == 0 {
 			return p, false, nil
 		}
-		p.v = float64(row.sum) / float64(row.count) / scale
+		p.v = float64(row.sum) / float64(row.count) / s.form.of.Derived.Scale() / scale
 	default:
 		switch s.form.of.Kind {
 		case metric.Count:
 			p.v = float64(row.count)
 		case metric.Sum:
-			p.v = float64(row.sum) / scale
+			p.v = float64(row.sum) / s.form.of.Scale() / scale
 		default:
 			n, err := s.form.of.Number(row.cell)
 			p.v = float64(n) / scale
@@ -256,7 +254,7 @@ func (s *selection) point(row *row, scale float64) (p point, ok bool, err error)
 	return p, true, nil
 }
 
-func (r *reader) quantiles(s *selection, x *rows, span span) ([]line, error) {
+func (r *reader) quantiles(s *selection, x *rows, span span, scale float64) ([]line, error) {
 	wanted := make([]float64, len(s.quantiles))
 	for i, q := range s.quantiles {
 		wanted[i] = q.at
@@ -266,7 +264,7 @@ func (r *reader) quantiles(s *selection, x *rows, span span) ([]line, error) {
 		if row.answered != nil {
 			for i, at := range wanted {
 				if v, ok := row.answered.Quantiles[quantileKey(at)]; ok {
-					points[i] = append(points[i], point{row.start, v})
+					points[i] = append(points[i], point{row.start, v / scale})
 				}
 			}
 			continue
@@ -276,7 +274,7 @@ func (r *reader) quantiles(s *selection, x *rows, span span) ([]line, error) {
 			return nil, err
 		}
 		for i, v := range values {
-			points[i] = append(points[i], point{row.start, v / millisecondsInSecond})
+			points[i] = append(points[i], point{row.start, v / s.form.of.Scale() / scale})
 		}
 	}
 	var out []line

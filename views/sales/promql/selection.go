@@ -78,7 +78,7 @@ func (c *catalogue) resolve(matchers []*labels.Matcher, allWindows bool) (out []
 			})
 			switch {
 			case !fits || !asked && !allWindows && i > 0:
-			case rowsLackLabels && (w.Overlaps() || f.part == theSeconds):
+			case rowsLackLabels && (w.Overlaps() || f.part == theSum):
 				notes = append(notes, fmt.Sprintf("window %s of %s has only the labels that its metric declares",
 					w.Name, f.name))
 			default:
@@ -142,7 +142,7 @@ func (f *form) selection(matchers []*labels.Matcher) (s *selection, note string,
 		}
 	}
 	if f.part == theQuantiles {
-		s.quantiles, err = quantilesOf(onQuantile)
+		s.quantiles, err = quantilesOf(s.form.of, onQuantile)
 	}
 	return s, "", err
 }
@@ -189,8 +189,11 @@ func (s *selection) group(matchers []*labels.Matcher) (note string, err error) {
 // maxQuantiles bounds what one selector computes.
 const maxQuantiles = 16
 
-func quantilesOf(matchers []*labels.Matcher) ([]quantile, error) {
+func quantilesOf(of *metric.Metric, matchers []*labels.Matcher) ([]quantile, error) {
 	texts := usualQuantiles
+	if of.Quantile != nil {
+		texts = []string{quantileKey(*of.Quantile)}
+	}
 	for _, m := range matchers {
 		switch set := m.SetMatches(); {
 		case m.Type == labels.MatchEqual && m.Value != "":

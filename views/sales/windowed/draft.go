@@ -15,6 +15,7 @@ import (
 	"strings"
 	"time"
 
+	"weir/internal/domain/expr"
 	"weir/internal/domain/metric"
 	"weir/internal/domain/window"
 	"weir/internal/lib/yamlfile"
@@ -26,11 +27,11 @@ type MetricDraft struct {
 	Help string `json:"help,omitempty" maxLength:"500" doc:"what the metric is for"`
 
 	On    string `json:"on" maxLength:"64" doc:"see GET /v1/metric-sources" example:"payment.failed"`
-	Each  string `json:"each,omitempty" enum:"item,seller" doc:"count each line or seller; sums over items imply item"`
-	Where string `json:"where,omitempty" maxLength:"2000" doc:"field == value, field != value or field in (a, b)"`
-	Value string `json:"value,omitempty" maxLength:"128" doc:"such as sum(amount); default: count" example:"count"`
+	Each  string `json:"each,omitempty" enum:"item,seller" doc:"count each line or seller; the fields of a line imply item"`
+	Where string `json:"where,omitempty" maxLength:"4096" doc:"a condition, such as total > 100 and not paid"`
+	Value string `json:"value,omitempty" maxLength:"4096" doc:"such as sum(amount) or p95(delivered_at - paid_at); default: count" example:"count"`
 
-	Labels []string `json:"labels,omitempty" maxItems:"8" doc:"fields to split by; money also gets currency"`
+	Labels []string `json:"labels,omitempty" maxItems:"8" doc:"fields to split by, or name=expression; money also gets currency"`
 	Window string   `json:"window" maxLength:"32" doc:"5m is tumbling; 5m:1m hops every minute" example:"5m:1m"`
 	Keep   string   `json:"keep,omitempty" maxLength:"32" doc:"how long windows are kept; default: by their step"`
 }
@@ -55,15 +56,21 @@ func (d MetricDraft) definition() (metric.Definition, error) {
 	def := metric.Definition{Name: d.Name, Help: d.Help, On: d.On, Each: d.Each, Where: strings.TrimSpace(d.Where),
 		Value: cmp.Or(d.Value, "count"), Labels: slices.Clone(d.Labels), Grace: grace, MaxSeries: maxSeries,
 		Windows: []metric.WindowDefinition{{Every: w.String(), Keep: cmp.Or(d.Keep, usualKeep(w))}}}
-	if strings.HasSuffix(def.Value, "quantity)") {
-		def.Each = cmp.Or(def.Each, "item")
-	}
-	isMoney := strings.HasPrefix(def.Value, "sum(") && def.Value != "sum(quantity)"
-	if isMoney && !slices.Contains(def.Labels, "currency") {
-		def.Labels = append(def.Labels, "currency")
-	}
+	complete(&def)
 	def.Text = yamlOf(&def)
 	return def, nil
+}
+
+// complete adds each and the label currency to a definition if the compiler asks for them.
+func complete(d *metric.Definition) {
+	for range 2 {
+		switch _, err := metric.Compile([]metric.Definition{*d}); {
+		case errors.Is(err, metric.ErrNeedsCurrency):
+			d.Labels = append(d.Labels, "currency")
+		case err != nil && d.Each == "" && strings.Contains(err.Error(), metric.EachItemAdvice):
+			d.Each = "item"
+		}
+	}
 }
 
 // usualKeep returns how long to keep windows, so that a series has a few thousand rows.
@@ -94,6 +101,9 @@ func yamlOf(d *metric.Definition) string {
 		labels := make([]string, len(d.Labels))
 		for i, label := range d.Labels {
 			labels[i] = scalar(label, plainWord)
+			if name, source := expr.CutName(label); name != source {
+				labels[i] = "{" + scalar(name, plainWord) + ": " + scalar(source, plainWord) + "}"
+			}
 		}
 		fmt.Fprintf(&out, "labels: [%s]\n", strings.Join(labels, ", "))
 	}
@@ -105,7 +115,7 @@ func yamlOf(d *metric.Definition) string {
 
 // These match the strings that need no quotes: on a line of their own, and inside brackets.
 var (
-	plainText = regexp.MustCompile(`^[A-Za-z][\w .,()*=!"-]*[\w.)"]$`)
+	plainText = regexp.MustCompile(`^[A-Za-z][\w .,()*=!"<>/+-]*[\w.)"]$`)
 	plainWord = regexp.MustCompile(`^(\d+[a-z]|[a-z])\w*$`)
 )
 
@@ -113,6 +123,9 @@ var (
 func scalar(text string, plain *regexp.Regexp) string {
 	if plain.MatchString(text) && !slices.Contains([]string{"null", "true", "false"}, strings.ToLower(text)) {
 		return text
+	}
+	if strings.Contains(text, `"`) && strconv.CanBackquote(text) && !strings.Contains(text, "'") {
+		return "'" + text + "'"
 	}
 	return strconv.Quote(text)
 }

@@ -38,7 +38,7 @@ type preview struct {
 
 // newPreview prepares a preview of the newest windows of a set's only metric.
 func newPreview(set *metric.Set, of query.Progress, now time.Time) *preview {
-	m := set.Metrics()[0]
+	m := set.Metrics()[0].Rows()
 	w := m.Windows[0]
 	end := of.Now()
 	if end == 0 {

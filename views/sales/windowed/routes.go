@@ -100,9 +100,9 @@ func (s *routes) preview(ctx context.Context, in *previewInput) (*previewOutput,
 	if err != nil {
 		return nil, err
 	}
-	def, m := document.Metrics[0], set.Metrics()[0]
+	def, m := document.Metrics[0], set.Metrics()[0].Rows()
 	// A filter on a personal field would confirm a guess of its value.
-	if field, _, _ := strings.Cut(def.Where, " "); personal.Names(m) || personal.IsLabel(field) {
+	if personal.Names(m) || m.ComparesPersonal() {
 		if err := s.NeedsPersonalData(ctx); err != nil {
 			return nil, err
 		}
@@ -131,6 +131,9 @@ func (s *routes) preview(ctx context.Context, in *previewInput) (*previewOutput,
 	}
 	out.Series = p.mostSeries()
 	out.Warnings = warningsOf(m, &out)
+	for _, doubt := range set.Warnings() {
+		out.Warnings = append(out.Warnings, doubt.Error())
+	}
 	return &previewOutput{out}, nil
 }
 

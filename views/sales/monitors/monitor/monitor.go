@@ -44,8 +44,8 @@ type Monitor struct {
 	ID       string   `yaml:"id" json:"id"`
 	Title    string   `yaml:"title" json:"title"`
 	Metric   string   `yaml:"metric" json:"metric"`
-	Where    []string `yaml:"where" json:"where" doc:"filters such as country:DE or total>=100, as in questions"`
-	Quantile float64  `yaml:"quantile" json:"quantile,omitempty" doc:"for a quantiles metric: the one to watch"`
+	Where    []string `yaml:"where" json:"where" doc:"filters such as country:DE, or expressions such as total >= 100 and not paid, as in questions"`
+	Quantile float64  `yaml:"quantile" json:"quantile,omitempty" doc:"for a distribution: the quantile to watch"`
 	When     string   `yaml:"when" json:"when" doc:"below_normal, above_normal, below or above"`
 	Limit    string   `yaml:"limit" json:"limit,omitempty" doc:"as written: 10, 90%, 2h, or money in major units"`
 	For      string   `yaml:"for" json:"for" doc:"the measured period, or the age of a backlog's orders" example:"15m"`
@@ -112,7 +112,8 @@ func (m *Monitor) Check(def *metric.Metric) error {
 		return errors.Join(errs...)
 	}
 	if def.Kind == metric.Quantiles {
-		require(m.Quantile > 0 && m.Quantile <= 1, "quantile", "choose one between 0 and 1, such as 0.95")
+		require(m.Quantile > 0 && m.Quantile <= 1 || m.Quantile == 0 && def.Quantile != nil, "quantile",
+			"choose one between 0 and 1, such as 0.95")
 	} else {
 		require(m.Quantile == 0, "quantile", "%s has no quantiles; remove this field", def.Name)
 	}

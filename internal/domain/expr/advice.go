@@ -1,4 +1,4 @@
-package rule
+package expr
 
 import (
 	"fmt"
@@ -22,23 +22,13 @@ var listInParens = regexp.MustCompile(`\bin\s*\(([^()]*)$`)
 // spelledDuration matches a duration whose unit is spelled out or follows a space, such as "15 minutes".
 var spelledDuration = regexp.MustCompile(`(?i)^[0-9]+(\s*(sec|second|min|minute|hr|hour|day|week)s?|\s+[smhdw])\b`)
 
-// enrichedBy maps each field that only exists with enrichment to the setting that adds it.
-var enrichedBy = map[string]string{
-	"ip_country":    "enrich.ip_country_file",
-	"card_country":  "enrich.card_file (the event's own field is card.country)",
-	"card_brand":    "enrich.card_file",
-	"card_type":     "enrich.card_file",
-	"base_total":    "enrich.rates_file",
-	"base_currency": "enrich.rates_file",
-}
-
 // advice suggests a fix for a syntax error at the given rune offset. It returns "" unless the error is a common
 // mistake.
 func (t *sourceText) advice(at int) string {
 	at = min(max(at, 0), len(t.runes))
 	before, rest := string(t.runes[:at]), string(t.runes[at:])
 	instead := func(written, meant string) string {
-		return fmt.Sprintf("%s is not part of the rule language; write %s", written, meant)
+		return fmt.Sprintf("%s is not part of the expression language; write %s", written, meant)
 	}
 	if strings.HasPrefix(rest, ",") {
 		if number := numberAround(before, rest); number != "" {
@@ -77,9 +67,9 @@ func (t *sourceText) advice(at int) string {
 // operatorWord returns the correct spelling of an operator written in the wrong case, such as AND, or "" for any other
 // word.
 func operatorWord(word string) string {
-	for _, known := range operatorWords {
-		if strings.EqualFold(known, word) && known != word {
-			return known
+	for _, known := range Operators {
+		if strings.EqualFold(known.Name, word) && known.Name != word {
+			return known.Name
 		}
 	}
 	return ""
@@ -117,19 +107,19 @@ func quoted(list string) string {
 	return strings.Join(items, ", ")
 }
 
-// withoutQuotes improves the "unknown field" error when a string is compared with a bare word. The user probably forgot
-// the quotes, which conditions in metrics don't need.
-func (c *checker) withoutQuotes(left *expr, right ast.Node, err error) error {
-	unknown, ok := err.(*faultAt)
-	if !ok || unknown.name == "" || left.typ != Text {
+// withoutQuotes improves the error for an unknown name if a string is compared with it. The user probably forgot the
+// quotes, which the short forms of conditions don't need.
+func withoutQuotes(left Type, right ast.Node, err error) error {
+	unknown, ok := err.(*Error)
+	if !ok || unknown.Name == "" || left != Text {
 		return err
 	}
 	switch right.(type) {
 	case *ast.IdentifierNode, *ast.ArrayNode:
-		if c.near(unknown.name) != "" {
-			return fault(unknown.at, "%s (if you meant a string, write %q)", unknown.msg, unknown.name)
+		if unknown.Similar != "" {
+			return Errorf(unknown.At, "%s (if you meant a string, write %q)", unknown.Message, unknown.Name)
 		}
-		return fault(unknown.at, "%s is not a field; if you meant a string, write %q", unknown.name, unknown.name)
+		return Errorf(unknown.At, "%s is not a field; if you meant a string, write %q", unknown.Name, unknown.Name)
 	}
 	return err
 }

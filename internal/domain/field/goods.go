@@ -1,4 +1,4 @@
-package rule
+package field
 
 import (
 	"cmp"
@@ -20,9 +20,9 @@ func cashGoods(o *table.Order) string {
 }
 
 // cashValue adds up the order's gift cards before discounts, because a thief gets their face value.
-func cashValue(f *frame) (float64, bool) {
-	o := f.facts.Order
-	if f.currency == "" || f.currency != o.Currency {
+func cashValue(f *Facts, _ *table.Item) (float64, bool) {
+	o := f.Order
+	if o.Currency == "" || f.Currency() != o.Currency {
 		return 0, false
 	}
 
@@ -37,12 +37,4 @@ func cashValue(f *frame) (float64, bool) {
 		sum += cmp.Or(float64(item.AmountMinor), float64(item.Quantity)*float64(item.PriceMinor))
 	}
 	return sum, true
-}
-
-// wasDelivered reports whether a parcel of the order had been delivered by the time of the event.
-func wasDelivered(f *frame) (float64, bool) {
-	if at := f.facts.Order.DeliveredAtMs; at != 0 && at <= int64(f.facts.At) {
-		return 1, true
-	}
-	return 0, true
 }

@@ -1,4 +1,4 @@
-package metric
+package field
 
 import (
 	"slices"
@@ -78,5 +78,28 @@ func StatusOf(o *table.Order) string {
 		return "paid"
 	default:
 		return "created"
+	}
+}
+
+// CarrierOf returns the carrier of the order's first parcel that names one.
+func CarrierOf(o *table.Order) string {
+	for _, e := range o.Entries {
+		if e.Source != "" && !e.Undone && event.Type(e.Type).IsShipment() {
+			return e.Source
+		}
+	}
+	return ""
+}
+
+// parcelTime reads when the event's own parcel first had an event of a type. If either has no id, they are taken to be
+// about the same parcel.
+func parcelTime(t event.Type) IntegerFunc {
+	return func(f *Facts, _ *table.Item) (int64, bool) {
+		for _, e := range f.Order.Entries { // sorted by time
+			if counts(e, t) && (e.Reference == f.Entry.Reference || e.Reference == "" || f.Entry.Reference == "") {
+				return e.AtMs, true
+			}
+		}
+		return 0, false
 	}
 }
