@@ -2,11 +2,9 @@ package outputs
 
 import (
 	"encoding/json"
-	"errors"
 	"slices"
 
-	"google.golang.org/protobuf/encoding/protowire"
-
+	"weir/internal/domain/table"
 	"weir/internal/event"
 	"weir/topology/logic"
 )
@@ -33,16 +31,20 @@ type Counted struct {
 // Encode returns the record's value. To a version without outputs it is an empty delta, and not a dead letter.
 func (n *Notice) Encode() ([]byte, error) {
 	text, err := json.Marshal(n)
-	return protowire.AppendBytes(protowire.AppendTag(nil, StampField, protowire.BytesType), text), err
+	if err != nil {
+		return nil, err
+	}
+	return (&table.Cell{OutputNotice: text}).MarshalVT()
 }
 
 // ParseNotice reverses Encode.
 func ParseNotice(value []byte) (n Notice, err error) {
-	text, size := protowire.ConsumeBytes(value[min(len(value), protowire.SizeTag(StampField)):])
-	if size < 0 {
-		return n, errors.New("the notice is truncated")
+	var delta table.Cell
+	if err := delta.UnmarshalVT(value); err != nil {
+		return n, err
 	}
-	return n, json.Unmarshal(text, &n)
+	err = json.Unmarshal(delta.OutputNotice, &n)
+	return n, err
 }
 
 // Note adds a notice to a partition's progress. Notices repeat, and may come before the output's definition.

@@ -7,9 +7,9 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-// StampField is the protobuf field at the end of a row that has its stamps. It isn't declared in any message: the rows
-// of both groups can then share this code, and decoders of every version keep it as an unknown field.
-const StampField = 2047
+// stampField is the number of output_stamps, both in table.Order and in table.Cell. So the rows of both groups share
+// this code, which needn't decode them.
+const stampField = 2047
 
 // stamp is what a row remembers of one output.
 type stamp struct {
@@ -29,12 +29,12 @@ func cutStamps(row []byte) (body []byte, stamps []stamp) {
 		if n < 0 {
 			break
 		}
-		if number != StampField || kind != protowire.BytesType {
+		if number != stampField || kind != protowire.BytesType {
 			rest = rest[n:]
 			continue
 		}
 
-		value, _ := protowire.ConsumeBytes(rest[protowire.SizeTag(StampField):])
+		value, _ := protowire.ConsumeBytes(rest[protowire.SizeTag(stampField):])
 		for ; len(value) >= stampBytes; value = value[stampBytes:] {
 			e := binary.LittleEndian
 			stamps = append(stamps, stamp{e.Uint32(value), e.Uint32(value[4:]), e.Uint64(value[8:]),
@@ -57,7 +57,7 @@ func withStamps(body []byte, stamps []stamp) []byte {
 	if size == 0 {
 		return row
 	}
-	row = protowire.AppendVarint(protowire.AppendTag(row, StampField, protowire.BytesType), uint64(size))
+	row = protowire.AppendVarint(protowire.AppendTag(row, stampField, protowire.BytesType), uint64(size))
 	for _, s := range stamps {
 		e, unsent := binary.LittleEndian, byte(0)
 		if s.IsUnsent {
@@ -67,10 +67,4 @@ func withStamps(body []byte, stamps []stamp) []byte {
 		row = append(e.AppendUint32(row, s.Revision), unsent)
 	}
 	return row
-}
-
-// WithoutStamps returns a row as its group's own message has it.
-func WithoutStamps(row []byte) []byte {
-	body, _ := cutStamps(row)
-	return body
 }

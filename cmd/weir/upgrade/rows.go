@@ -14,7 +14,6 @@ import (
 	"weir/topology"
 	"weir/topology/client"
 	"weir/topology/logic"
-	"weir/topology/outputs"
 )
 
 // sampled is how many records are read from each end of a partition.
@@ -24,12 +23,12 @@ const sampled = 500
 var formats = map[string]func(row []byte) (unknown int, err error){
 	topology.TableOrders: func(row []byte) (int, error) {
 		var o table.Order
-		err := o.UnmarshalVT(outputs.WithoutStamps(row))
+		err := o.UnmarshalVT(row)
 		return len(o.ProtoReflect().GetUnknown()), err
 	},
 	topology.TableMetrics: func(row []byte) (int, error) {
 		var c table.Cell
-		err := c.UnmarshalVT(outputs.WithoutStamps(row))
+		err := c.UnmarshalVT(row)
 		return len(c.ProtoReflect().GetUnknown()), err
 	},
 	topology.TableAlerts: func(row []byte) (int, error) {

@@ -55,6 +55,8 @@ type Cell struct {
 	// events, and negative where an earlier version counted an event again in a distinct count.
 	ExtraEvents    int64   `protobuf:"zigzag64,20,opt,name=extra_events,json=extraEvents,proto3" json:"extra_events,omitempty"`
 	DistinctCounts []int64 `protobuf:"varint,22,rep,packed,name=distinct_counts,json=distinctCounts,proto3" json:"distinct_counts,omitempty"` // how often each hash of distinct was added, see sketch.Tally
+	OutputNotice   []byte  `protobuf:"bytes,2046,opt,name=output_notice,json=outputNotice,proto3" json:"output_notice,omitempty"`             // of a delta under outputs.NoticeKey, which has nothing else: an outputs.Notice as JSON
+	OutputStamps   []byte  `protobuf:"bytes,2047,opt,name=output_stamps,json=outputStamps,proto3" json:"output_stamps,omitempty"`             // of an output's row: what was last sent of it, see package outputs
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -229,6 +231,20 @@ func (x *Cell) GetExtraEvents() int64 {
 func (x *Cell) GetDistinctCounts() []int64 {
 	if x != nil {
 		return x.DistinctCounts
+	}
+	return nil
+}
+
+func (x *Cell) GetOutputNotice() []byte {
+	if x != nil {
+		return x.OutputNotice
+	}
+	return nil
+}
+
+func (x *Cell) GetOutputStamps() []byte {
+	if x != nil {
+		return x.OutputStamps
 	}
 	return nil
 }
@@ -417,7 +433,7 @@ var File_cells_proto protoreflect.FileDescriptor
 const file_cells_proto_rawDesc = "" +
 	"\n" +
 	"\vcells.proto\x12\n" +
-	"weir.table\"\xfe\x04\n" +
+	"weir.table\"\xca\x05\n" +
 	"\x04Cell\x12\x14\n" +
 	"\x05count\x18\x01 \x01(\x12R\x05count\x12\x10\n" +
 	"\x03sum\x18\x02 \x01(\x12R\x03sum\x12\x10\n" +
@@ -442,7 +458,9 @@ const file_cells_proto_rawDesc = "" +
 	"rebuilt_ms\x18\x12 \x01(\x03R\trebuiltMs\x12(\n" +
 	"\x06undone\x18\x13 \x01(\v2\x10.weir.table.CellR\x06undone\x12!\n" +
 	"\fextra_events\x18\x14 \x01(\x12R\vextraEvents\x12'\n" +
-	"\x0fdistinct_counts\x18\x16 \x03(\x03R\x0edistinctCountsJ\x04\b\x15\x10\x16\"L\n" +
+	"\x0fdistinct_counts\x18\x16 \x03(\x03R\x0edistinctCounts\x12$\n" +
+	"\routput_notice\x18\xfe\x0f \x01(\fR\foutputNotice\x12$\n" +
+	"\routput_stamps\x18\xff\x0f \x01(\fR\foutputStampsJ\x04\b\x15\x10\x16\"L\n" +
 	"\bTopEntry\x12\x14\n" +
 	"\x05value\x18\x01 \x01(\tR\x05value\x12\x14\n" +
 	"\x05count\x18\x02 \x01(\x03R\x05count\x12\x14\n" +

@@ -80,6 +80,16 @@ func (m *Cell) CloneVT() *Cell {
 		copy(tmpContainer, rhs)
 		r.DistinctCounts = tmpContainer
 	}
+	if rhs := m.OutputNotice; rhs != nil {
+		tmpBytes := make([]byte, len(rhs))
+		copy(tmpBytes, rhs)
+		r.OutputNotice = tmpBytes
+	}
+	if rhs := m.OutputStamps; rhs != nil {
+		tmpBytes := make([]byte, len(rhs))
+		copy(tmpBytes, rhs)
+		r.OutputStamps = tmpBytes
+	}
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -260,6 +270,12 @@ func (this *Cell) EqualVT(that *Cell) bool {
 			return false
 		}
 	}
+	if string(this.OutputNotice) != string(that.OutputNotice) {
+		return false
+	}
+	if string(this.OutputStamps) != string(that.OutputStamps) {
+		return false
+	}
 	return string(this.unknownFields) == string(that.unknownFields)
 }
 
@@ -350,6 +366,24 @@ func (m *Cell) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if len(m.OutputStamps) > 0 {
+		i -= len(m.OutputStamps)
+		copy(dAtA[i:], m.OutputStamps)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.OutputStamps)))
+		i--
+		dAtA[i] = 0x7f
+		i--
+		dAtA[i] = 0xfa
+	}
+	if len(m.OutputNotice) > 0 {
+		i -= len(m.OutputNotice)
+		copy(dAtA[i:], m.OutputNotice)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.OutputNotice)))
+		i--
+		dAtA[i] = 0x7f
+		i--
+		dAtA[i] = 0xf2
 	}
 	if len(m.DistinctCounts) > 0 {
 		var pksize2 int
@@ -721,6 +755,8 @@ func (m *Cell) ResetVT() {
 		f5 := m.Subtotals[:0]
 		m.Undone.ReturnToVTPool()
 		f6 := m.DistinctCounts[:0]
+		f7 := m.OutputNotice[:0]
+		f8 := m.OutputStamps[:0]
 		m.Reset()
 		m.Distinct = f0
 		m.Quantiles = f1
@@ -729,6 +765,8 @@ func (m *Cell) ResetVT() {
 		m.Slices = f4
 		m.Subtotals = f5
 		m.DistinctCounts = f6
+		m.OutputNotice = f7
+		m.OutputStamps = f8
 	}
 }
 func (m *Cell) ReturnToVTPool() {
@@ -829,6 +867,14 @@ func (m *Cell) SizeVT() (n int) {
 			l += protohelpers.SizeOfVarint(uint64(e))
 		}
 		n += 2 + protohelpers.SizeOfVarint(uint64(l)) + l
+	}
+	l = len(m.OutputNotice)
+	if l > 0 {
+		n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	l = len(m.OutputStamps)
+	if l > 0 {
+		n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -1580,6 +1626,74 @@ func (m *Cell) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
 			} else {
 				return fmt.Errorf("proto: wrong wireType = %d for field DistinctCounts", wireType)
 			}
+		case 2046:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field OutputNotice", wireType)
+			}
+			var byteLen int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				byteLen |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			if byteLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + byteLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.OutputNotice = append(m.OutputNotice[:0], dAtA[iNdEx:postIndex]...)
+			if m.OutputNotice == nil {
+				m.OutputNotice = []byte{}
+			}
+			iNdEx = postIndex
+		case 2047:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field OutputStamps", wireType)
+			}
+			var byteLen int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				byteLen |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			if byteLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + byteLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.OutputStamps = append(m.OutputStamps[:0], dAtA[iNdEx:postIndex]...)
+			if m.OutputStamps == nil {
+				m.OutputStamps = []byte{}
+			}
+			iNdEx = postIndex
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

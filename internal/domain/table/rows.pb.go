@@ -84,8 +84,11 @@ type Order struct {
 	CurrentSinceMs   int64       `protobuf:"varint,72,opt,name=current_since_ms,json=currentSinceMs,proto3" json:"current_since_ms,omitempty"`              // when those lines were first seen; 0 in older rows. Use CurrentSince to read it
 	Revisions        []*Revision `protobuf:"bytes,73,rep,name=revisions,proto3" json:"revisions,omitempty"`                                                 // the lines that other snapshots had, oldest first
 	CurrentUpdatesMs []int64     `protobuf:"varint,74,rep,packed,name=current_updates_ms,json=currentUpdatesMs,proto3" json:"current_updates_ms,omitempty"` // like Revision.updates_ms; empty unless there are revisions
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// What outputs last sent of this row, see package outputs. It has at most one element. Plain bytes would keep their
+	// memory in a pooled row, although after UnmarshalVTUnsafe that memory is the stored row's.
+	OutputStamps  [][]byte `protobuf:"bytes,2047,rep,name=output_stamps,json=outputStamps,proto3" json:"output_stamps,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Order) Reset() {
@@ -454,6 +457,13 @@ func (x *Order) GetRevisions() []*Revision {
 func (x *Order) GetCurrentUpdatesMs() []int64 {
 	if x != nil {
 		return x.CurrentUpdatesMs
+	}
+	return nil
+}
+
+func (x *Order) GetOutputStamps() [][]byte {
+	if x != nil {
+		return x.OutputStamps
 	}
 	return nil
 }
@@ -3294,7 +3304,7 @@ const file_rows_proto_rawDesc = "" +
 	"\n" +
 	"\n" +
 	"rows.proto\x12\n" +
-	"weir.table\"\xbd\x0e\n" +
+	"weir.table\"\xe3\x0e\n" +
 	"\x05Order\x12\x18\n" +
 	"\acreated\x18\x01 \x01(\bR\acreated\x12\"\n" +
 	"\rcreated_at_ms\x18\x02 \x01(\x03R\vcreatedAtMs\x12\x1f\n" +
@@ -3355,7 +3365,8 @@ const file_rows_proto_rawDesc = "" +
 	"\rcurrent_at_ms\x18G \x01(\x03R\vcurrentAtMs\x12(\n" +
 	"\x10current_since_ms\x18H \x01(\x03R\x0ecurrentSinceMs\x122\n" +
 	"\trevisions\x18I \x03(\v2\x14.weir.table.RevisionR\trevisions\x12,\n" +
-	"\x12current_updates_ms\x18J \x03(\x03R\x10currentUpdatesMs\"\x8a\x01\n" +
+	"\x12current_updates_ms\x18J \x03(\x03R\x10currentUpdatesMs\x12$\n" +
+	"\routput_stamps\x18\xff\x0f \x03(\fR\foutputStamps\"\x8a\x01\n" +
 	"\bRevision\x12\x19\n" +
 	"\bsince_ms\x18\x01 \x01(\x03R\asinceMs\x12\x1c\n" +
 	"\n" +

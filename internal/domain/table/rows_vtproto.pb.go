@@ -136,6 +136,15 @@ func (m *Order) CloneVT() *Order {
 		copy(tmpContainer, rhs)
 		r.CurrentUpdatesMs = tmpContainer
 	}
+	if rhs := m.OutputStamps; rhs != nil {
+		tmpContainer := make([][]byte, len(rhs))
+		for k, v := range rhs {
+			tmpBytes := make([]byte, len(v))
+			copy(tmpBytes, v)
+			tmpContainer[k] = tmpBytes
+		}
+		r.OutputStamps = tmpContainer
+	}
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -1102,6 +1111,15 @@ func (this *Order) EqualVT(that *Order) bool {
 	for i, vx := range this.FormerCreatedAtMs {
 		vy := that.FormerCreatedAtMs[i]
 		if vx != vy {
+			return false
+		}
+	}
+	if len(this.OutputStamps) != len(that.OutputStamps) {
+		return false
+	}
+	for i, vx := range this.OutputStamps {
+		vy := that.OutputStamps[i]
+		if string(vx) != string(vy) {
 			return false
 		}
 	}
@@ -2348,6 +2366,17 @@ func (m *Order) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if len(m.OutputStamps) > 0 {
+		for iNdEx := len(m.OutputStamps) - 1; iNdEx >= 0; iNdEx-- {
+			i -= len(m.OutputStamps[iNdEx])
+			copy(dAtA[i:], m.OutputStamps[iNdEx])
+			i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.OutputStamps[iNdEx])))
+			i--
+			dAtA[i] = 0x7f
+			i--
+			dAtA[i] = 0xfa
+		}
 	}
 	if len(m.FormerCreatedAtMs) > 0 {
 		var pksize2 int
@@ -5465,6 +5494,8 @@ func (m *Order) ResetVT() {
 		f8 := m.Revisions[:0]
 		f9 := m.CurrentUpdatesMs[:0]
 		f10 := m.FormerCreatedAtMs[:0]
+		clear(m.OutputStamps)
+		f11 := m.OutputStamps[:0]
 		m.Reset()
 		m.Items = f0
 		m.Entries = f1
@@ -5477,6 +5508,7 @@ func (m *Order) ResetVT() {
 		m.Revisions = f8
 		m.CurrentUpdatesMs = f9
 		m.FormerCreatedAtMs = f10
+		m.OutputStamps = f11
 	}
 }
 func (m *Order) ReturnToVTPool() {
@@ -5794,6 +5826,12 @@ func (m *Order) SizeVT() (n int) {
 			l += protohelpers.SizeOfVarint(uint64(e))
 		}
 		n += 2 + protohelpers.SizeOfVarint(uint64(l)) + l
+	}
+	if len(m.OutputStamps) > 0 {
+		for _, b := range m.OutputStamps {
+			l = len(b)
+			n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
+		}
 	}
 	n += len(m.unknownFields)
 	return n
@@ -8474,6 +8512,38 @@ func (m *Order) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
 			} else {
 				return fmt.Errorf("proto: wrong wireType = %d for field FormerCreatedAtMs", wireType)
 			}
+		case 2047:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field OutputStamps", wireType)
+			}
+			var byteLen int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				byteLen |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			if byteLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + byteLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.OutputStamps = append(m.OutputStamps, make([]byte, postIndex-iNdEx))
+			copy(m.OutputStamps[len(m.OutputStamps)-1], dAtA[iNdEx:postIndex])
+			iNdEx = postIndex
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -17987,6 +18057,37 @@ func (m *Order) unmarshalVTUnsafeDepth(dAtA []byte, dEpTh int) error {
 			} else {
 				return fmt.Errorf("proto: wrong wireType = %d for field FormerCreatedAtMs", wireType)
 			}
+		case 2047:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field OutputStamps", wireType)
+			}
+			var byteLen int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				byteLen |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			if byteLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + byteLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.OutputStamps = append(m.OutputStamps, dAtA[iNdEx:postIndex])
+			iNdEx = postIndex
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -45,10 +45,11 @@ var impersonal = map[protoreflect.Name][]string{
 }
 
 // leftOut lists the fields that nobody is shown. A waiting record is as its producer sent it, and an erasure doesn't
-// change it. The others only say how a metric was defined.
+// change it. The others only say how a metric was defined, or what an output has sent.
 var leftOut = map[protoreflect.Name][]string{
 	"Stray": {"key", "value", "headers"},
-	"Cell":  {"labels", "meaning", "own_labels"},
+	"Order": {"output_stamps"},
+	"Cell":  {"labels", "meaning", "own_labels", "output_stamps"},
 }
 
 const (
