@@ -16,6 +16,7 @@ import (
 
 	"weir/cmd/weir/env"
 	"weir/cmd/weir/revisions"
+	"weir/internal/lib/spelling"
 	"weir/topology/rulebook"
 	"weir/views/apply"
 	bookroutes "weir/views/figures/definitions"
@@ -266,8 +267,13 @@ func printDiff(out io.Writer, kind apply.AppliedKind) error {
 			return err
 		}
 	}
-	_, err := fmt.Fprintf(out, "%d changes to revision %d; %d %s stay the same\n", len(kind.Changes), kind.BasedOn,
-		kind.Unchanged, kind.Kind)
+
+	unchanged := spelling.Count(kind.Unchanged, strings.TrimSuffix(kind.Kind, "s")) + " stay"
+	if kind.Unchanged == 1 {
+		unchanged += "s"
+	}
+	_, err := fmt.Fprintf(out, "%s to revision %d; %s the same\n", spelling.Count(len(kind.Changes), "change"),
+		kind.BasedOn, unchanged)
 	return err
 }
 

@@ -45,7 +45,7 @@ func TestMetricsAreAppliedShownAndChanged(t *testing.T) {
 		"check", file)
 	d.metrics(0, `revision 0, 31 metrics`, "list")
 	d.metrics(0, `(?s)added +metric +book_revenue.*nothing was changed \(--dry-run\): revision 0`, "apply", file, "--dry-run")
-	d.metrics(0, `1 changes to revision 0; 31 metrics stay the same`, "diff", file)
+	d.metrics(0, `1 change to revision 0; 31 metrics stay the same`, "diff", file)
 	d.metrics(0, `added +metric +book_revenue\s+revision 1 is now active`, "apply", file, "--comment", "for the report")
 	d.metrics(0, `nothing to change: revision 1 is identical`, "apply", file)
 	d.metrics(0, `(?m)^book_revenue +1 +sum +order.created, each item +region currency +1m 1h 1d +ann +20\d\d-`, "list")
