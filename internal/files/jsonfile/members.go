@@ -38,6 +38,11 @@ func isListOfObjects(value []byte) bool {
 	return value[0] == '[' && first < len(value) && value[first] == '{'
 }
 
+func isEmptyList(value []byte) bool {
+	first := jsonscan.Space(value, 1)
+	return value[0] == '[' && first < len(value) && value[first] == ']'
+}
+
 // textOf returns a valid string without its quotes and escapes, and any other value as it is.
 func textOf(value []byte) string {
 	switch {

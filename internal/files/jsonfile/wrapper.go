@@ -13,6 +13,9 @@ import (
 // listNames are the names under which exports and APIs put their records. An order's own lists have other names.
 var listNames = vocabulary.Section("lists of records")
 
+// pagingNames are the folded names under which an API's response points to its next page.
+var pagingNames = []string{"next", "nextpage", "nextcursor", "nextpagetoken", "hasmore"}
+
 // isAtWrapper reports whether the next object holds records, instead of being one. An object that is larger than a
 // record may be is judged by its start.
 func (w *walker) isAtWrapper(isInArray bool) bool {
@@ -46,10 +49,15 @@ type outline struct {
 	hasFields  bool // any other members
 	hasRecords bool // in a list, in a wrapper of its own, or under their ids
 	hasOrders  bool // it is alone, and has a list of that name
+	hasPaging  bool
+	hasArrays  bool // lists of objects, or empty ones
 }
 
 // isWrapper reports whether the object is a wrapper. An order has lists too, but it has an id, or others follow it.
-func (o outline) isWrapper() bool { return o.hasOrders || o.hasRecords && !o.hasID }
+func (o outline) isWrapper() bool {
+	isPage := o.hasPaging && o.hasArrays
+	return o.hasOrders || (o.hasRecords || isPage) && !o.hasID
+}
 
 // outlineOf describes an object, which may be cut off. It is alone if no other object follows it.
 func outlineOf(object []byte, isAlone bool) (o outline) {
@@ -57,6 +65,8 @@ func outlineOf(object []byte, isAlone bool) (o outline) {
 		isList := isListOfObjects(value)
 		o.hasLists = o.hasLists || isList
 		o.hasFields = o.hasFields || !isList
+		o.hasArrays = o.hasArrays || isList || isEmptyList(value)
+		o.hasPaging = o.hasPaging || slices.Contains(pagingNames, spelling.Fold(name))
 		switch {
 		case isList && name == "orders" && isAlone:
 			o.hasOrders = true

@@ -102,7 +102,7 @@ func readEvents(ctx context.Context, files []File, o Options, now time.Time, r *
 }
 
 func records(ctx context.Context, f File, p Parser) iter.Seq2[jsonfile.Record, error] {
-	if f.parser != nil {
+	if f.parser != nil || f.isWrapped {
 		return jsonfile.ExportRecords(ctx, f.Path)
 	}
 	return func(yield func(jsonfile.Record, error) bool) {

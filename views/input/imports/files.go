@@ -19,6 +19,7 @@ type File struct {
 	Name string // what to call it in messages
 
 	isOptional bool // if it isn't a table, it is left out instead of failing the import
+	isWrapped  bool // its JSON records may be anywhere in a wrapper, which only the reader of exports finds
 
 	// These are set for a JSON file of events that the configured sources don't read.
 	parser  Parser

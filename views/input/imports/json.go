@@ -28,6 +28,9 @@ const sampleRecords = 1000
 // a mapping of tables that names it, the configured sources, a provider's webhooks, Kafka's envelopes, or else the one
 // for tables.
 func (s *survey) openJSON(ctx context.Context, f File, o Options) ([]*sheet.Table, error) {
+	// The reader of events must also work on pipes, so it only knows the wrappers that start with their list.
+	f.isWrapped = !hasEvent(ctx, f, o.Parser, sampleRecords)
+
 	if tables := namedTables(ctx, f, o.Tables); tables != nil {
 		return tables, nil
 	}

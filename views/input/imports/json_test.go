@@ -3,6 +3,7 @@ package imports
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -125,6 +126,29 @@ func eventsOf(t *testing.T, name, text string, a Answers) (events, shown string)
 		events += string(e) + "\n"
 	}
 	return events, fmt.Sprint(u.Tables, u.Preview.Text(), u.Mapping)
+}
+
+func TestTheOrderOfAWrappersKeysDoesNotMatter(t *testing.T) {
+	list := "[" + strings.ReplaceAll(strings.TrimSpace(loggedEvents), "\n", ",") + "]"
+	for _, records := range []string{list, bothOrders} {
+		want := summaryOf(t, "orders.json", `{"orders":`+records+`,"next":null}`, Answers{})
+		for _, wrapper := range []string{`{"next":null,"orders":…}`, `{"total":3,"links":{"next":"b"},"orders":…}`,
+			`{"next":null,"orders":…,"count":3}`, `{"next":"b","events":…}` + "\n" + `{"next":null,"events":[]}`} {
+			text := strings.Replace(wrapper, "…", records, 1)
+			if got := summaryOf(t, "orders.json", text, Answers{}); got != want || !strings.Contains(got, "ordered") {
+				t.Errorf("%s:\n got %s\nwant %s", text, got, want)
+			}
+		}
+	}
+
+	ids := func(text string) (all []string) {
+		events, _ := eventsOf(t, "orders.json", text, Answers{})
+		return regexp.MustCompile(`"id":"[^"]*"`).FindAllString(events, -1)
+	}
+	got, want := ids(`{"next":null,"orders":`+list+"}"), ids(`{"orders":`+list+`,"next":null}`)
+	if !slices.Equal(got, want) || !slices.Contains(got, `"id":"a"`) {
+		t.Errorf("the events have %v, want %v", got, want)
+	}
 }
 
 func TestAProvidersOrdersHaveTheIDsOfItsWebhooks(t *testing.T) {
