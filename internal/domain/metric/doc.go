@@ -26,6 +26,7 @@
 //	undeclared.go   rows of metrics that other instances declare
 //	standins.go     windows for values that have no rows
 //	output.go       compiles outputs; output_definition.go: their YAML; output_rows.go: their rows and deltas
+//	format.go       the definitions that older instances can't compile
 //	current.go      the set in force, while it changes
 //	shop.go         the shop's time zone, holidays and base currency
 //
