@@ -82,7 +82,7 @@ func (o *Output) CompleteFrom(fill *table.MetricFill) (event.UnixMilli, bool) {
 		from = max(from, o.Began)
 	}
 	if slices.ContainsFunc(o.Slots, func(m *Metric) bool { return !m.CountsRows() }) {
-		from = max(from, filled.CountedMs+1)
+		from = max(from, filled.CountedMs+1, fill.RecountedMs) // a recount can't bring such events back
 	}
 	return event.UnixMilli(from), true
 }
