@@ -90,7 +90,8 @@ type market struct {
 	sold  map[string]string // what each order's record must have
 	cents map[string][]int  // by the end of a window's key
 
-	hasMoved bool // the outputs have sent their first revisions to other topics
+	hasMoved  bool // the outputs have sent their first revisions to other topics
+	mayRepeat bool // records and revisions
 }
 
 func newMarket(t *testing.T, kafka string) *market {
@@ -156,7 +157,8 @@ func (m *market) differs(topic string, want map[string]string, most int, fields 
 		key := string(r.Key)
 		times[key]++
 		err := json.Unmarshal(r.Value, &value)
-		if err != nil || !m.hasMoved && value["revision"] != float64(times[key]) || times[key] > most {
+		isRepeated := !m.hasMoved && value["revision"] != float64(times[key]) || times[key] > most
+		if err != nil || isRepeated && !m.mayRepeat {
 			m.t.Fatalf("record %d of %s in %s is %s", times[key], key, topic, r.Value)
 		}
 		got[key] = fmt.Sprint(value[fields[0]], " ", value[fields[1]])
@@ -190,6 +192,16 @@ func (m *market) expectAll(r *running) {
 	r.eventually("final hours", func() string {
 		return m.differs("final-hours", m.windows("final_hours"), 1, "orders", "gmv")
 	})
+}
+
+// limitRecords sets the size in bytes from which a topic refuses records.
+func (m *market) limitRecords(topic, size string) {
+	m.t.Helper()
+	change := []kadm.AlterConfig{{Name: "max.message.bytes", Value: &size}}
+	altered, err := kadm.NewClient(m.cl).AlterTopicConfigs(m.t.Context(), change, topic)
+	if err != nil || altered[0].Err != nil {
+		m.t.Fatal(err, altered)
+	}
 }
 
 // outputSettings keep event time with the events, so that none is late however long an instance is away.
@@ -261,16 +273,10 @@ func TestAnUnwritableOutputIsPausedAndCatchesUp(t *testing.T) {
 	up := startUp(t, outputSettings, "--metrics", writeFile(t, "metrics.yaml", string(builtIn)+testOutputs))
 	m := newMarket(t, up.kafka)
 	adm := kadm.NewClient(m.cl)
-	set := func(topic, name, value string) {
-		altered, err := adm.AlterTopicConfigs(t.Context(), []kadm.AlterConfig{{Name: name, Value: &value}}, topic)
-		if err != nil || altered[0].Err != nil {
-			t.Fatal(err, altered)
-		}
-	}
 	m.sell(50)
 	up.eventually("hours", m.hoursDiffer)
 
-	set("hours", "max.message.bytes", "100")
+	m.limitRecords("hours", "100")
 	m.sell(50)
 	up.awaitOutputFault("hours", "too large")
 	m.sell(50)
@@ -288,7 +294,7 @@ func TestAnUnwritableOutputIsPausedAndCatchesUp(t *testing.T) {
 	if !strings.Contains(r.out, "states") {
 		t.Errorf("weir outputs list: %s%s", r.out, r.err)
 	}
-	set("hours", "max.message.bytes", "1048588")
+	m.limitRecords("hours", "1048588")
 	m.expectAll(up)
 	up.wait("the end of the fault", func() bool { return up.outputFault("hours") == "" })
 

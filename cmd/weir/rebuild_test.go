@@ -167,6 +167,33 @@ func TestRecountEqualsTheOriginal(t *testing.T) {
 	}
 }
 
+// backUpAndRestore follows the manual's steps for a cluster. The callback runs between the two, and must leave the
+// instance stopped.
+func (o *operator) backUpAndRestore(meanwhile func()) {
+	o.t.Helper()
+	const section = "backup: A cluster"
+	file := filepath.Join(o.t.TempDir(), "shop.tar.zst")
+	o.process.stop()
+	o.run(section, "weir backup", file)
+	o.run("backup: Backup", "weir restore", file, "--check")
+	meanwhile()
+
+	o.serve.stop()
+	topics, err := o.adm.ListTopics(o.t.Context())
+	if err != nil {
+		o.t.Fatal(err)
+	}
+	for _, topic := range topics.Names() {
+		if strings.HasPrefix(topic, "weir-") {
+			o.deleteTopic(topic)
+		}
+	}
+	o.run(section, "weir restore", file)
+	o.run(section, "weir topics --ensure")
+	o.data, o.serve = o.t.TempDir(), startServe(o.t, o.config)
+	o.start()
+}
+
 func TestRebuiltMetricsSurviveRepartitionAndRestore(t *testing.T) {
 	tier.Slow(t)
 	o := newOperator(t, "")
@@ -182,25 +209,7 @@ func TestRebuiltMetricsSurviveRepartitionAndRestore(t *testing.T) {
 	o.serve.settled(30)
 	o.serve.awaitCount("orders", 30)
 
-	const section = "backup: A cluster"
-	file := filepath.Join(t.TempDir(), "shop.tar.zst")
-	o.process.stop()
-	o.run(section, "weir backup", file)
-	o.run("backup: Backup", "weir restore", file, "--check")
-	o.serve.stop()
-	topics, err := o.adm.ListTopics(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, topic := range topics.Names() {
-		if strings.HasPrefix(topic, "weir-") {
-			o.deleteTopic(topic)
-		}
-	}
-	o.run(section, "weir restore", file)
-	o.run(section, "weir topics --ensure")
-	o.data, o.serve = t.TempDir(), startServe(t, o.config)
-	o.start()
+	o.backUpAndRestore(func() {})
 	o.order("cat", 1, 2)
 	if meta := o.serve.awaitCount("orders", 32); meta.RebuiltAt == nil {
 		t.Error("the restored table doesn't say that it was rebuilt")

@@ -67,10 +67,16 @@ func (g *processor) sendNotice(tx logic.Transaction) error {
 			return err
 		}
 		for _, o := range g.metrics.Outputs() {
-			if from, ok := o.CompleteFrom(&c.fill); ok && !o.IsOfOrders() {
-				notice.Counted = append(notice.Counted, outputs.Counted{ID: o.ID, Name: o.Name, Partition: p.Number(),
-					From: from, RebuiltMs: c.fill.RebuiltMs})
+			from, ok := o.CompleteFrom(&c.fill)
+			if !ok || o.IsOfOrders() {
+				continue
 			}
+			// The sources may have lost older events, so windows that the topic already has would get too low.
+			if rebuiltAt := g.Rebuilds.Of(topology.GroupOrders); int64(rebuiltAt) > o.Began {
+				from = max(from, rebuiltAt)
+			}
+			notice.Counted = append(notice.Counted, outputs.Counted{ID: o.ID, Name: o.Name, Partition: p.Number(),
+				From: from, RebuiltMs: c.fill.RebuiltMs})
 		}
 	}
 	value, err := notice.Encode()

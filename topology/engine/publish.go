@@ -18,11 +18,18 @@ func (l *Logic) withPublisher(hook func(*Tx) error, p logic.Publisher) func(*Tx)
 				return err
 			}
 		}
-		return p.Publish(atCommit{tx, l})
+		return p.Publish(&atEnd{atCommit: atCommit{tx, l}})
 	}
 }
 
-func (a atCommit) Changes() (all []logic.Changes) {
+// atEnd implements logic.Ending.
+type atEnd struct {
+	atCommit
+	hasPublished bool
+	refused      failure // without a transaction, a refused record must not fail the commit: nothing can be taken back
+}
+
+func (a *atEnd) Changes() (all []logic.Changes) {
 	for _, p := range a.Tx.Partitions() {
 		if p.store != nil {
 			all = append(all, &atBarrier{p, a.l, a.Tx})
@@ -31,16 +38,38 @@ func (a atCommit) Changes() (all []logic.Changes) {
 	return all
 }
 
-func (a atCommit) Publish(topic, key string, value []byte, failed func(error)) {
+func (a *atEnd) Publish(topic, key string, value []byte, failed func(error)) {
 	s, r := a.g.s, newRecord(topic, key, value, nil)
 	r.Context = published
 	a.g.rt.stats.emitted.Inc()
+	a.hasPublished = true
 	s.produce(r, func(r *kgo.Record, err error) {
-		if err != nil {
-			failed(err) // first, so that the repeated transaction already leaves the topic out
+		if err == nil {
+			return
+		}
+		failed(err) // first, so that the repeated transaction already leaves the topic out
+		if a.IsAtomic() {
 			s.note(r, err)
+		} else {
+			a.refused.note(r, err)
 		}
 	})
+}
+
+func (a *atEnd) IsAtomic() bool { return a.g.rt.cfg.Guarantee != AtLeastOnce }
+
+func (a *atEnd) Await() (areWritten bool, _ error) {
+	if !a.hasPublished {
+		return true, nil
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), transactionTimeout)
+	defer cancel()
+	if err := a.g.s.settle(ctx); err != nil {
+		return false, err
+	}
+
+	a.g.forgetGoneTopic(a.refused.get())
+	return a.refused.get() == nil, nil
 }
 
 type publishedKey struct{}
@@ -63,7 +92,7 @@ func explainFailure(r *kgo.Record, err error) error {
 }
 
 // forgetGoneTopic makes the client forget a user's topic if its deletion has failed a commit. It would otherwise keep
-// asking for the old one. The transaction must have been aborted.
+// asking for the old one. No record may be on its way.
 func (g *generation) forgetGoneTopic(cause error) {
 	gone, isGone := errors.AsType[userTopicGone](cause)
 	if s, ok := g.s.(interface{ forget(topic string) }); ok && isGone {
@@ -75,6 +104,8 @@ func (t *txnSession) forget(topic string) {
 	t.s.Client().PurgeTopicsFromProducing(topic)
 	t.produced = client.Produced{}
 }
+
+func (f *flushSession) forget(topic string) { f.cl.PurgeTopicsFromProducing(topic) }
 
 func (a *atBarrier) Changed() (keys []string) {
 	for _, r := range a.store.dirty.Items() {

@@ -11,8 +11,12 @@ type Ending interface {
 	// Changes returns the partitions that this instance owns.
 	Changes() []Changes
 	// Publish sends a record to a topic, given its name in Kafka. A nil value is a tombstone. If Kafka doesn't take the
-	// record, failed is called from another goroutine, and the transaction is aborted and repeated.
+	// record, failed is called from another goroutine, and an atomic transaction is aborted and repeated.
 	Publish(topic, key string, value []byte, failed func(error))
+	// IsAtomic reports whether published records commit together with the rows. Otherwise, call Await after them.
+	IsAtomic() bool
+	// Await waits for Kafka's answers to the published records, and reports whether it took them all.
+	Await() (areWritten bool, err error)
 }
 
 // Changes is a Partition that knows what the open transaction has done to it.

@@ -84,6 +84,9 @@ func (r *run) scan(at *Progress, prefix string, each func(key string) error) err
 
 func pageKey(id string, n int) string { return fmt.Sprintf("%s/%s/%d", progressKey, id, n) }
 
+// IsPageKey reports whether a reserved row lists tombstones that a paused output has yet to send.
+func IsPageKey(key string) bool { return strings.HasPrefix(key, progressKey+"/") }
+
 // storeGone keeps the keys that need a tombstone. No scan could find them, because their rows are deleted.
 func (r *run) storeGone() error {
 	for _, out := range r.outputs {

@@ -13,6 +13,7 @@
 //	sender.go    Sender: what a group calls, and what it must provide
 //	rows.go      sends one row; stamp.go: what a row remembers of that
 //	catchup.go   the scan, and what is left of removed outputs
+//	undo.go      the same without transactions, for at_least_once
 //	progress.go  each partition's state of each output
 //	notice.go    how the orders group reports that an output's windows are complete
 //	watcher.go   pauses and resumes outputs; probe.go: creates and checks their topics

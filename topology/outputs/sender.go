@@ -133,8 +133,15 @@ func (s *Sender) Publish(tx logic.Ending) error {
 		out.target, out.isOpen = s.topics.Open(out.Output)
 	}
 
+	if tx.IsAtomic() {
+		return s.publish(tx, tx.Changes())
+	}
+	return s.publishAtLeastOnce(tx)
+}
+
+func (s *Sender) publish(tx logic.Ending, partitions []logic.Changes) error {
 	left := budget{scanRows, scanBytes}
-	for _, p := range tx.Changes() {
+	for _, p := range partitions {
 		st, err := s.load(p)
 		if err != nil {
 			return err

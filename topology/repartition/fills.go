@@ -9,9 +9,9 @@ import (
 	"weir/topology/client"
 )
 
-// checkFills fails during a backfill. It must run before the sources grow: that pauses the group, so the backfill could
-// never finish.
-func (m *mover) checkFills(ctx context.Context) error {
+// checkUnfinished fails while partitions have work that depends on which orders they have. It must run before the
+// sources grow: that pauses the group, so the work could never finish.
+func (m *mover) checkUnfinished(ctx context.Context) error {
 	listing, cancel := context.WithTimeout(ctx, settleTimeout)
 	defer cancel()
 	spans, err := client.Spans(listing, m.adm, m.Table, math.MaxInt64)
@@ -22,8 +22,14 @@ func (m *mover) checkFills(ctx context.Context) error {
 	if err == nil {
 		_, err = mergeFills(m.fills, len(marks))
 	}
+	if err == nil && len(m.pages) > 0 { // an order may have come back, and its old partition would delete it again
+		return errUnsentTombstones
+	}
 	return err
 }
+
+var errUnsentTombstones = errors.New("a paused output has yet to send the tombstones of deleted orders: " +
+	"fix or remove it, and retry. `weir doctor` says why it is paused")
 
 // mergeFills builds the metric backfill row for new partitions from those of the existing partitions. It returns nil if
 // no metric was ever added at runtime. Orders move between partitions, so it fails unless all partitions have finished

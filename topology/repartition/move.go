@@ -19,6 +19,7 @@ import (
 	"weir/topology/client"
 	"weir/topology/engine"
 	"weir/topology/logic"
+	"weir/topology/outputs"
 )
 
 // Config describes the group and topics to repartition.
@@ -67,6 +68,7 @@ type mover struct {
 	n        int32            // target partition count
 	fills    map[int32][]byte // metric backfill rows by partition; set by mover.table
 	undos    map[int32][]byte // likewise, the rows of undone imports
+	pages    rowIndex         // of tombstones that outputs have yet to send, in all partitions
 }
 
 // Run repartitions the table to cfg.Partitions, or to the sources' partition count if that is 0. If nothing has to
@@ -106,7 +108,7 @@ func (m *mover) run(ctx context.Context) (*Result, error) {
 		return &Result{From: from, To: m.n}, nil
 	}
 	if l.Check() == nil || l.Forwarded == l.Rows { // the group still runs, so it can finish them
-		if err := m.checkFills(ctx); err != nil {
+		if err := m.checkUnfinished(ctx); err != nil {
 			return nil, err
 		}
 	}
@@ -308,7 +310,7 @@ func (m *mover) table(
 	ctx context.Context, spans map[int32]client.Span,
 ) (map[int32]rowIndex, map[int32]*table.Marks, error) {
 	indexes, marks := map[int32]rowIndex{}, map[int32]*table.Marks{}
-	m.fills, m.undos = map[int32][]byte{}, map[int32][]byte{}
+	m.fills, m.undos, m.pages = map[int32][]byte{}, map[int32][]byte{}, rowIndex{}
 	err := m.read(ctx, spans, func(r *kgo.Record) error {
 		if key := string(r.Key); !logic.IsReserved(key) || logic.IsShelved(key) {
 			if indexes[r.Partition] == nil {
@@ -321,6 +323,9 @@ func (m *mover) table(
 			return nil
 		} else if key == table.UndosKey {
 			m.undos[r.Partition] = r.Value
+			return nil
+		} else if outputs.IsPageKey(key) {
+			m.pages.note(fmt.Sprint(key, "@", r.Partition), r.Value == nil, r.Offset)
 			return nil
 		} else if key != engine.MarksKey || r.Value == nil {
 			return nil

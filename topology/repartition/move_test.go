@@ -69,6 +69,19 @@ func TestNewPartitionsResumeWhereOldOnesReadThem(t *testing.T) {
 }
 
 func TestSourcesDoNotGrowDuringABackfill(t *testing.T) {
+	fill, err := (&table.MetricFill{FillingMs: 1}).MarshalVT()
+	if err != nil {
+		t.Fatal(err)
+	}
+	expectRefusal(t, metric.FillKey, fill, errFilling)
+}
+
+func TestSourcesDoNotGrowWhileAnOutputOwesTombstones(t *testing.T) {
+	expectRefusal(t, "\x00outputs/weir_output_states_0mxyz0000/1", []byte("\x03o-1"), errUnsentTombstones)
+}
+
+// expectRefusal checks that a reserved row stops a repartitioning before it has changed anything.
+func expectRefusal(t *testing.T, key string, row []byte, want error) {
 	b, err := broker.Start(broker.Config{Listen: "127.0.0.1:0"})
 	if err != nil {
 		t.Fatal(err)
@@ -85,17 +98,13 @@ func TestSourcesDoNotGrowDuringABackfill(t *testing.T) {
 	if _, err := adm.CreateTopics(ctx, 1, 1, nil, cfg.Table, "orders"); err != nil {
 		t.Fatal(err)
 	}
-	fill, err := (&table.MetricFill{FillingMs: 1}).MarshalVT()
-	if err == nil {
-		err = cl.ProduceSync(ctx, kgo.KeySliceRecord([]byte(metric.FillKey), fill)).FirstErr()
-	}
-	if err != nil {
+	if err := cl.ProduceSync(ctx, kgo.KeySliceRecord([]byte(key), row)).FirstErr(); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Run(ctx, cfg); !errors.Is(err, errFilling) {
-		t.Fatalf("got %v, want %v", err, errFilling)
+	if _, err := Run(ctx, cfg); !errors.Is(err, want) {
+		t.Fatalf("got %v, want %v", err, want)
 	}
 	if l, err := client.ReadLayout(ctx, adm, cfg.Sources, cfg.Table, ""); err != nil || l.Greatest() != 1 {
-		t.Errorf("the group can't finish its backfill: %+v, %v", l, err)
+		t.Errorf("the group can't finish its work: %+v, %v", l, err)
 	}
 }
