@@ -21,6 +21,8 @@ type Book struct {
 	Topic *client.TopicSpec
 	// Check, if set, refuses documents that are valid in themselves, but not with this installation's settings.
 	Check func(rulebook.Document) error
+	// Admit, if set, refuses changes that the running instances can't follow. Unlike Check, it may connect to Kafka.
+	Admit func(ctx context.Context, before, next rulebook.Document) error
 }
 
 // Newest reads the newest revision. At revision 0, it returns the local file if the user configured one. Otherwise it
@@ -79,6 +81,11 @@ func WriteTogether(ctx context.Context, drafts []Draft, author, comment string) 
 	for i, d := range drafts {
 		if d.Book.Check != nil {
 			if err := d.Book.Check(d.Next); err != nil {
+				return nil, err
+			}
+		}
+		if d.Book.Admit != nil {
+			if err := d.Book.Admit(ctx, d.On.Document, d.Next); err != nil {
 				return nil, err
 			}
 		}

@@ -10,6 +10,7 @@ import (
 
 	"weir/internal/domain/table"
 	"weir/internal/event"
+	"weir/topology/client"
 	"weir/topology/watermark"
 )
 
@@ -269,6 +270,7 @@ func (p *Partition) marks(now time.Time) *table.Marks {
 		Sources: p.clock.Marks(), WrittenMs: now.UnixMilli(), WokeMs: wallMs(now, p.clock.WokeAt)}
 	m.RebuiltMs = max(int64(p.rt.rebuiltAt), p.committedMarks.GetRebuiltMs())
 	m.TakesStatuses, m.TakesUndos = p.rt.forwarding, p.rt.forwarding
+	m.Format, m.OlderMs = client.Format, p.committedMarks.OlderUntil()
 	if p.rt.writesPatches() {
 		m.PatchesFromMs = 1 // otherwise 66e49f6 writes no patches for a day after a rollback
 	}

@@ -9,10 +9,13 @@ package faults
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
 
+	"weir/internal/domain/metric"
+	"weir/internal/event"
 	"weir/views/route"
 )
 
@@ -28,6 +31,7 @@ const (
 	ClickHouse  = "clickhouse"
 	Transaction = "open_transaction"
 	Output      = "output"
+	Older       = "older_version"
 	Dead        = "dead"
 	Task        = "task"
 )
@@ -48,6 +52,7 @@ var Causes = []Cause{
 	{ClickHouse, "For 20 s, a view server has been unable to read ClickHouse, or the sink has been behind."},
 	{Transaction, "A producer's transaction has been open for five minutes."},
 	{Output, "An output is paused, because its topic can't be written."},
+	{Older, "An instance of an older version has run since an output or metric was added that it doesn't support."},
 	{Dead, "An instance or view server has been silent for 30 s, and wasn't stopped with SIGTERM or Ctrl-C."},
 	{Task, "A background task has failed in the past five minutes, or a leader keeps failing at one of its duties."},
 }
@@ -60,10 +65,10 @@ func rank(f Fault) int {
 // Fault is one thing that keeps weir from doing its work. Its texts are also labels of a metric, so they must not
 // change while it lasts. They never quote an error, which could contain a customer's data.
 type Fault struct {
-	Cause string `json:"cause" enum:"kafka,disk,no_instance,tables,secrets,restored,statuses,clickhouse,open_transaction,output,dead,task"`
+	Cause string `json:"cause" enum:"kafka,disk,no_instance,tables,secrets,restored,statuses,clickhouse,open_transaction,output,older_version,dead,task"`
 
 	Server  string `json:"server,omitempty" doc:"the view server that has the fault, if it concerns only one"`
-	Subject string `json:"subject,omitempty" doc:"the group, table, topic, output, process or task"`
+	Subject string `json:"subject,omitempty" doc:"the group, table, topic, metric, output, process or task"`
 	Message string `json:"message"`
 	Fix     string `json:"fix"`
 }
@@ -132,6 +137,21 @@ func OfClickHouseSink() Fault {
 func OfOutput(name, why, fix string) Fault {
 	return Fault{Output, "", name, "The output " + name + " is paused: " + why + ".",
 		fix + " It then catches up by itself."}
+}
+
+// OfOlderVersion returns a fault for each definition that an instance before format 8 has ignored, given the time at
+// which one last wrote a table.
+func OfOlderVersion(set *metric.Set, until event.UnixMilli) (all []Fault) {
+	began := set.OfFormat8()
+	for _, name := range slices.Sorted(maps.Keys(began)) {
+		if 0 < began[name] && began[name] <= int64(until) {
+			all = append(all, Fault{Older, "", name, name + " may lack events, because an instance of an older " +
+				"version has run since it was added.",
+				"Upgrade every weir process; weir doctor shows their versions. Then remove " + name +
+					" and add it again, an output with from: stored. That counts the stored orders again."})
+		}
+	}
+	return all
 }
 
 // OfDuty returns the fault of a view server that has kept failing at a leader's duty.

@@ -23,7 +23,7 @@ func (c *Server) openStatus() {
 	c.LiveStats = prometheus.NewRegistry()
 	c.Status = status.New(status.Config{Admin: c.Admin, Client: c.Kafka, Ping: c.Kafka.Ping, Names: cfg.Names(),
 		Graph: cfg.Graph(c.Inputs), Views: c.Tables, Rows: c.copies, Registry: c.LiveStats, Receivers: receivers(cfg),
-		Warnings: c.Warnings, Hurry: c.Hurry, Rules: c.Rules, IsMuted: cfg.Muted})
+		Warnings: c.Warnings, Hurry: c.Hurry, Rules: c.Rules, Metrics: c.Deps.Metrics, IsMuted: cfg.Muted})
 	c.Routes.KafkaAway = c.Status.KafkaAway
 	c.Fitness = election.NewFitness(c.checkFitness, c.Logger)
 	c.Fitness.IsExcused = c.Tables.Facts.HadOutage

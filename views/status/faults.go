@@ -104,6 +104,10 @@ func (s *Source) observe(ctx context.Context, a *asked, groups []groupView,
 			o.faults = append(o.faults, f)
 		}
 	}
+	if s.Metrics != nil {
+		until := max(s.Views.Orders.OlderUntil(), s.Views.Metrics.OlderUntil())
+		o.faults = append(o.faults, faults.OfOlderVersion(s.Metrics.Load(), until)...)
+	}
 	if election := s.Names.In(topology.Incidents); s.isLeaderless(ctx, election, a.at) {
 		o.faults = append(o.faults, faults.OfNoLeader(election))
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"weir/internal/domain/metric"
 	"weir/internal/domain/rule"
 	"weir/internal/event"
 	"weir/processors/aliases"
@@ -42,6 +43,7 @@ type Config struct {
 	Warnings  []string            // about the cluster
 	Hurry     *engine.Hurry       // of the groups in this process; may be nil
 	Rules     *rule.Current       // nil if fraud detection is off
+	Metrics   *metric.Current     // may be nil
 	Now       func() time.Time
 	IsMuted   bool
 	Probes    Probes // may be set until the first request

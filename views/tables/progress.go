@@ -205,6 +205,14 @@ func (v *view) missedRecords() int64 {
 	return v.missed
 }
 
+// OlderUntil returns the time at which a version before format 8 last wrote the table, or 0 if none has.
+func (v *view) OlderUntil() event.UnixMilli {
+	v.renewMarks()
+	v.progressMu.Lock()
+	defer v.progressMu.Unlock()
+	return v.olderUntil
+}
+
 // counter returns one of Counters.
 func (v *view) counter(name string) int64 {
 	v.renewMarks()
@@ -251,7 +259,7 @@ func (v *view) Counters() map[string]int64 {
 
 // readMarks takes the least watermark and the sum of counters of the partitions' reserved rows.
 func (v *view) readMarks() error {
-	var watermark, newest, rebuiltAt event.UnixMilli
+	var watermark, newest, rebuiltAt, olderUntil event.UnixMilli
 	hasMarks := false
 	counters := map[string]int64{}
 	if err := v.readDefinitions(); err != nil {
@@ -269,6 +277,7 @@ func (v *view) readMarks() error {
 			newest = max(newest, event.UnixMilli(source.WatermarkMs))
 		}
 		hasMarks, rebuiltAt = true, max(rebuiltAt, event.UnixMilli(m.RebuiltMs))
+		olderUntil = max(olderUntil, event.UnixMilli(m.OlderUntil()))
 		for name, n := range m.Counters {
 			counters[name] += n
 		}
@@ -279,7 +288,7 @@ func (v *view) readMarks() error {
 	}
 	v.progressMu.Lock()
 	v.watermark, v.counters, v.missed = watermark, counters, engine.Missed(counters)
-	v.hasMarks, v.rebuiltAt, v.newest = hasMarks, rebuiltAt, newest
+	v.hasMarks, v.rebuiltAt, v.newest, v.olderUntil = hasMarks, rebuiltAt, newest, olderUntil
 	v.progressMu.Unlock()
 	return nil
 }

@@ -103,6 +103,7 @@ type view struct {
 	counters    map[string]int64
 	hasMarks    bool
 	rebuiltAt   event.UnixMilli
+	olderUntil  event.UnixMilli
 	missed      int64 // of counters
 	definitions *metric.History
 	fills       []*rows.MetricFill // of the table of orders

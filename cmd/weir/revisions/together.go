@@ -48,7 +48,8 @@ func ApplyFolder(ctx context.Context, e *env.Env, folder *apply.Folder, r apply.
 
 	plan, err := folder.Apply(ctx, apply.Target{Open: opener(e)}, r)
 	if err != nil {
-		if plan != nil && !errors.As(err, new(*rulebook.LimitError)) { // the write has failed
+		isRefused := errors.As(err, new(*rulebook.LimitError)) || errors.As(err, new(rule.Problems))
+		if plan != nil && !isRefused { // the write has failed
 			err = undecided(err)
 		}
 		return apply.Applied{}, err

@@ -824,6 +824,8 @@ type Marks struct {
 	TakesStatuses bool                   `protobuf:"varint,9,opt,name=takes_statuses,json=takesStatuses,proto3" json:"takes_statuses,omitempty"`                                            // its writer reads changes of risk status on weir-forwarded; older versions refuse them
 	TakesUndos    bool                   `protobuf:"varint,10,opt,name=takes_undos,json=takesUndos,proto3" json:"takes_undos,omitempty"`                                                    // likewise, requests to undo an import
 	PatchesFromMs int64                  `protobuf:"varint,11,opt,name=patches_from_ms,json=patchesFromMs,proto3" json:"patches_from_ms,omitempty"`                                         // wall clock from which large rows may be written as patches; older versions drop it
+	Format        int32                  `protobuf:"varint,12,opt,name=format,proto3" json:"format,omitempty"`                                                                              // its writer's client.Format; 0 before format 8
+	OlderMs       int64                  `protobuf:"varint,13,opt,name=older_ms,json=olderMs,proto3" json:"older_ms,omitempty"`                                                             // written_ms of the last row before this one that had no format. Use OlderUntil to read it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -928,6 +930,20 @@ func (x *Marks) GetTakesUndos() bool {
 func (x *Marks) GetPatchesFromMs() int64 {
 	if x != nil {
 		return x.PatchesFromMs
+	}
+	return 0
+}
+
+func (x *Marks) GetFormat() int32 {
+	if x != nil {
+		return x.Format
+	}
+	return 0
+}
+
+func (x *Marks) GetOlderMs() int64 {
+	if x != nil {
+		return x.OlderMs
 	}
 	return 0
 }
@@ -1371,7 +1387,7 @@ const file_notes_proto_rawDesc = "" +
 	"partitions\x12!\n" +
 	"\fwatermark_ms\x18\x04 \x01(\x03R\vwatermarkMs\x12\x12\n" +
 	"\x04idle\x18\x05 \x01(\bR\x04idle\x12(\n" +
-	"\x06others\x18\x06 \x03(\v2\x10.weir.table.MarkR\x06others\"\xe4\x03\n" +
+	"\x06others\x18\x06 \x03(\v2\x10.weir.table.MarkR\x06others\"\x97\x04\n" +
 	"\x05Marks\x12*\n" +
 	"\asources\x18\x01 \x03(\v2\x10.weir.table.MarkR\asources\x12!\n" +
 	"\fwatermark_ms\x18\x02 \x01(\x03R\vwatermarkMs\x12;\n" +
@@ -1388,7 +1404,9 @@ const file_notes_proto_rawDesc = "" +
 	"\vtakes_undos\x18\n" +
 	" \x01(\bR\n" +
 	"takesUndos\x12&\n" +
-	"\x0fpatches_from_ms\x18\v \x01(\x03R\rpatchesFromMs\x1a;\n" +
+	"\x0fpatches_from_ms\x18\v \x01(\x03R\rpatchesFromMs\x12\x16\n" +
+	"\x06format\x18\f \x01(\x05R\x06format\x12\x19\n" +
+	"\bolder_ms\x18\r \x01(\x03R\aolderMs\x1a;\n" +
 	"\rCountersEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"u\n" +

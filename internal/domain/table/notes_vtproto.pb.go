@@ -715,6 +715,16 @@ func (m *Marks) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.OlderMs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.OlderMs))
+		i--
+		dAtA[i] = 0x68
+	}
+	if m.Format != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Format))
+		i--
+		dAtA[i] = 0x60
+	}
 	if m.PatchesFromMs != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.PatchesFromMs))
 		i--
@@ -1482,6 +1492,12 @@ func (m *Marks) SizeVT() (n int) {
 	}
 	if m.PatchesFromMs != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.PatchesFromMs))
+	}
+	if m.Format != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.Format))
+	}
+	if m.OlderMs != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.OlderMs))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -3939,6 +3955,44 @@ func (m *Marks) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
 				b := dAtA[iNdEx]
 				iNdEx++
 				m.PatchesFromMs |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 12:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Format", wireType)
+			}
+			m.Format = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.Format |= int32(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 13:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field OlderMs", wireType)
+			}
+			m.OlderMs = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.OlderMs |= int64(b&0x7F) << shift
 				if b < 0x80 {
 					break
 				}

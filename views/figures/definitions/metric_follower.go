@@ -33,7 +33,8 @@ func openMetrics(cfg *configs.Config, log *slog.Logger) (*books.Book, *metric.Se
 	}
 	store := &rulebook.Store{Of: rulebook.Metrics, Kafka: cfg.Kafka, Topic: cfg.Names().In(topology.MetricBook), Logger: log}
 	return &books.Book{Store: store, FileName: name, File: books.AsFile(rulebook.KeepMetrics(d, set), name),
-		Given: cfg.Metrics.File != "", Check: func(d rulebook.Document) error { return CheckOutputs(cfg, d) }}, set, nil
+		Given: cfg.Metrics.File != "", Check: func(d rulebook.Document) error { return CheckOutputs(cfg, d) },
+		Admit: formatGate{cfg}.admit}, set, nil
 }
 
 // MetricFollower keeps the compiled metrics up to date with the latest revision.

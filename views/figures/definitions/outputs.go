@@ -65,8 +65,8 @@ func (f *MetricFollower) storeOutputs(ctx context.Context, log *slog.Logger) err
 		book, err = f.Book.Newest(ctx)
 	}
 	if err != nil {
-		return fmt.Errorf("cannot store the outputs of %s; apply the file with `weir metrics apply`: %w",
-			f.FileName, err)
+		return fmt.Errorf("cannot store the outputs of %s: %w\n"+
+			"start without them, and then apply the file with `weir metrics apply`", f.FileName, err)
 	}
 	log.Info("metrics file has outputs, so it is now revision 1; apply later changes with `weir metrics apply`",
 		"file", f.FileName)

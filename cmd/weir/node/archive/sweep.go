@@ -143,8 +143,8 @@ func (k *Keeper) sweep(ctx context.Context, t task) error {
 // shelf, and archive orders without shelving them.
 func (k *Keeper) awaitUpgrade(ctx context.Context, adm *kadm.Client) error {
 	for pauses := retry.Doubling(time.Second, time.Minute); ; {
-		isMixed, err := client.HasOlderMember(ctx, adm, k.group)
-		if err != nil || !isMixed {
+		older, err := client.OlderMembers(ctx, adm, k.group)
+		if err != nil || len(older) == 0 {
 			return err
 		}
 		if !retry.Pause(ctx, pauses.NextBackOff()) {
