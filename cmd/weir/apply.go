@@ -162,12 +162,23 @@ func (a *app) checkFolder(paths []string, o applyOptions) error {
 	if err != nil {
 		return err
 	}
+	failed := failedTests(folder, rulebook.Rules, results)
+
+	all, metrics, err := folder.OwnMetrics(plan)
+	if err == nil && metrics != nil {
+		var more []backtest.TestResult
+		more, err = testMetrics(all, metrics)
+		results, failed = append(results, more...), append(failed, failedTests(folder, rulebook.Metrics, more)...)
+	}
+	if err != nil {
+		return err
+	}
 
 	if a.Output.Format != "json" {
 		fmt.Fprintf(a.out, "no errors in %s\n", describeFolder(folder))
 	}
 	if err := printTests(a, append([]backtest.TestResult{}, results...)); err != nil { // JSON has [] for none
-		return fmt.Errorf("%w\n%s", err, failedTests(folder, results))
+		return fmt.Errorf("%w\n%s", err, failed)
 	}
 	return nil
 }
@@ -182,11 +193,11 @@ func describeFolder(folder *apply.Folder) string {
 	return strings.TrimSuffix(spelling.Count(len(folder.Files), "file")+": "+strings.Join(parts, ", "), ": ")
 }
 
-// failedTests says where the rules are whose tests have failed.
-func failedTests(folder *apply.Folder, results []backtest.TestResult) (failed rule.Problems) {
+// failedTests says where the definitions are whose tests have failed.
+func failedTests(folder *apply.Folder, of rulebook.Subject, results []backtest.TestResult) (failed rule.Problems) {
 	for _, r := range results {
 		if !r.OK {
-			failed = append(failed, folder.RuleProblem(r.Rule, fmt.Sprintf("the test %q failed", r.Name)))
+			failed = append(failed, folder.Problem(of, r.Rule, fmt.Sprintf("the test %q failed", r.Name)))
 		}
 	}
 	return failed

@@ -18,6 +18,8 @@ import (
 	"weir/internal/lib/spelling"
 	"weir/topology/rulebook"
 	bookroutes "weir/views/figures/definitions"
+	"weir/views/fraud/backtest"
+	"weir/views/sales/windowed"
 )
 
 // newMetrics builds weir metrics. It shares most of its code with weir rules, in books.go.
@@ -107,9 +109,10 @@ func (a *app) describeMetrics(book rulebook.Book) (bookroutes.Definitions, error
 func newMetricsCheck(sys system) *cobra.Command {
 	var prune bool
 	c := bookCommand(sys, rulebook.Metrics, "check FILE…", &cobra.Command{
-		Short: "Validate metrics files, without Kafka",
+		Short: "Validate metrics files and run their tests, without Kafka",
 		Long: long(`Validates the files together with the configured metrics, and shows each metric with the number of
-windows that it stores. Errors are shown with file, line and column, and the exit code is then 2.`,
+windows that it stores. Errors are shown with file, line and column, and the exit code is then 2. It is 1 if a test
+fails.`,
 			`With --prune, the files must be complete by themselves, as a file for weir up --metrics must be.`),
 		Example: "  weir metrics check books.yaml\n  weir metrics check metrics.yaml --prune",
 	}, func(_ context.Context, a *app, files []string) error {
@@ -154,7 +157,34 @@ func checkMetrics(a *app, files []string, prune bool) error {
 	if len(d.Metrics) > 0 {
 		err = printMetricSummary(a.out, d, set)
 	}
-	return errors.Join(err, printOutputSummary(a.out, d, set))
+	if err := errors.Join(err, printOutputSummary(a.out, d, set)); err != nil {
+		return err
+	}
+
+	results, err := testMetrics(next, d)
+	if err != nil || len(results) == 0 {
+		return err
+	}
+	return printTests(a, results)
+}
+
+// testMetrics runs the tests of the user's own metrics, among all that would be in force.
+func testMetrics(all rulebook.Document, own *metric.Document) (results []backtest.TestResult, err error) {
+	d, err := rulebook.ParseMetrics(own.Name, all.YAML())
+	if err != nil {
+		return nil, err
+	}
+	var names []string
+	for _, m := range own.Metrics {
+		names = append(names, m.Name)
+	}
+
+	tested, err := windowed.RunTests(d, names)
+	for _, r := range tested {
+		results = append(results, backtest.TestResult{Rule: r.Metric, Name: r.Name, Mistake: r.Mistake, Wrong: r.Wrong,
+			OK: r.Mistake == "" && len(r.Wrong) == 0})
+	}
+	return results, err
 }
 
 // printMetricSummary prints a table of the document's metrics, with the number of rows that each stores per series.

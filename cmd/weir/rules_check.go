@@ -132,6 +132,10 @@ func printTest(a *app, r backtest.TestResult) {
 		fmt.Fprintf(a.out, "        %s\n", r.Mistake)
 		return
 	}
+	if len(r.Wrong) > 0 {
+		fmt.Fprintf(a.out, "        %s\n", strings.Join(r.Wrong, "\n        "))
+		return
+	}
 	for _, line := range r.Missing {
 		fmt.Fprintf(a.out, "      - %s (expected, but missing)\n", line)
 	}

@@ -242,18 +242,28 @@ func (f *Folder) OwnRules(p Plan) (*rule.Document, error) {
 	}
 	own := f.documents[rulebook.Rules].definitions()
 	all.Rules = slices.DeleteFunc(all.Rules, func(r rule.Definition) bool {
-		return !slices.ContainsFunc(own, isRule(r.ID))
+		return !slices.ContainsFunc(own, isNamed(rulebook.Rules, r.ID))
 	})
 	return all, nil
 }
 
-func isRule(id string) func(defined) bool {
-	return func(d defined) bool { return d.list == rulebook.Rules.String() && d.name == id }
+// OwnMetrics returns the metrics as a plan leaves them, and those that the folder defines. They are nil if it has none.
+func (f *Folder) OwnMetrics(p Plan) (all rulebook.Document, own *metric.Document, err error) {
+	step, ok := p.find(rulebook.Metrics)
+	if !ok {
+		return all, nil, nil
+	}
+	own, err = f.documents[rulebook.Metrics].Metrics()
+	return step.Next, own, err
 }
 
-// RuleProblem returns a problem at the place where the folder defines a rule.
-func (f *Folder) RuleProblem(id, message string) rule.Problem {
-	p := f.documents[rulebook.Rules].placeOf(isRule(id))
+func isNamed(of rulebook.Subject, id string) func(defined) bool {
+	return func(d defined) bool { return d.list == of.String() && d.name == id }
+}
+
+// Problem returns a problem at the place where the folder defines a rule or metric.
+func (f *Folder) Problem(of rulebook.Subject, id, message string) rule.Problem {
+	p := f.documents[of].placeOf(isNamed(of, id))
 	p.Rule, p.Message = id, message
 	return p
 }

@@ -8,9 +8,10 @@ import (
 	"testing"
 
 	"weir/configs"
+	"weir/internal/domain/field"
 	"weir/internal/domain/metric"
+	"weir/internal/event"
 	"weir/internal/testkit/manualtest"
-	"weir/views/facts"
 	"weir/views/figures"
 )
 
@@ -22,7 +23,7 @@ func TestManualListsTheMetrics(t *testing.T) {
 	products, _ := embeddedMetrics(t, "metrics-products.yaml")
 
 	var values [][]string
-	for _, form := range metric.ValueForms() {
+	for _, form := range metric.ValueForms {
 		values = append(values, []string{manualtest.Code(form.Text), form.Help})
 	}
 
@@ -45,7 +46,9 @@ func TestManualListsTheMetrics(t *testing.T) {
 		manualtest.Keys[metric.OutputDefinition](t, nil) +
 		"\n## Values\n" + manualtest.Table([]string{"`value`", "computes"}, values) +
 		"\n## Labels\n\n" +
-		"Your own fields are labels too. A missing value is `" + metric.None + "`.\n" + labelsTable(t)
+		"Your own fields are labels too. A missing value is `" + metric.None + "`.\n" + labelsTable() +
+		"\n## Fields\n\n" +
+		"[Expressions](../expressions.md) can read the labels, your own fields, and these.\n" + fieldsTable()
 	manualtest.Reference(t, "metrics.md", page, *rewrite)
 }
 
@@ -166,57 +169,64 @@ func sumOfTerms(terms []figures.Term) string {
 	return strings.TrimPrefix(sum, " + ")
 }
 
-// labelMeanings has the labels that aren't columns of the facts, or that mean something else there.
-var labelMeanings = map[string]string{
-	"stage": "The stage that the order has reached: `created`, `paid`, `dispatched` or `delivered`.",
-	"bin": "The event's own `card.bin`. It is personal data: viewers see masks, monitors and boards can't filter by " +
-		"it, and orders can't be listed by it.",
-	"category":   "The order's category, or with `each: item`, the item's.",
-	"currency":   "The order's currency, or on a payment event, the payment's.",
-	"method":     "The payment method.",
-	"card_brand": "The payment's `card.brand`, or else the network of its `card.bin`.",
-	"carrier":    "The parcel's carrier.",
+// places has one source for each kind of field.
+var places = []struct{ title, on, each string }{
+	{"all events of an order", "order.created", ""}, {"items", "order.created", "item"},
+	{"cancellations", "order.cancelled", ""}, {"payments", "payment.captured", ""},
+	{"items of payments", "payment.captured", "item"}, {"shipments", "shipment.delivered", ""},
+	{"the funnel", "funnel", ""},
 }
 
-func labelsTable(t *testing.T) string {
-	var rows [][]string
-	var listed []string
-	for _, group := range []struct{ title, on, each string }{
-		{"all events of an order", "order.created", ""}, {"items", "order.created", "item"},
-		{"cancellations", "order.cancelled", ""}, {"payments", "payment.captured", ""},
-		{"shipments", "shipment.delivered", ""}, {"the funnel", "funnel", ""},
-	} {
-		for _, label := range labelsOn(group.on, group.each) {
-			if slices.Contains(listed, label) {
+// eachField calls a function once for each field of metrics, with the events that have it.
+func eachField(visit func(f *field.Field, on string)) {
+	sources := metric.Sources()
+	fieldsOn := func(on, each string) []*field.Field {
+		return sources[slices.IndexFunc(sources, func(s metric.Source) bool { return s.On == on && s.Each == each })].Fields
+	}
+
+	var listed []*field.Field
+	for _, place := range places {
+		for _, f := range fieldsOn(place.on, place.each) {
+			if slices.Contains(listed, f) {
 				continue
 			}
-			on := group.title
-			if slices.Contains(labelsOn("account.created", ""), label) {
+			on := place.title
+			if slices.Contains(fieldsOn("account.created", ""), f) {
 				on += ", and account events"
 			}
-			listed = append(listed, label)
-			rows = append(rows, []string{manualtest.Code(label), on, labelMeaning(t, label)})
+			listed = append(listed, f)
+			visit(f, on)
 		}
 	}
+}
+
+func labelsTable() string {
+	var rows [][]string
+	eachField(func(f *field.Field, on string) {
+		if f.Label != 0 {
+			rows = append(rows, []string{manualtest.Code(f.Name), on, meaningOf(f)})
+		}
+	})
 	return manualtest.Table([]string{"label", "on", "meaning"}, rows)
 }
 
-func labelsOn(on, each string) []string {
-	sources := metric.Sources()
-	return sources[slices.IndexFunc(sources, func(s metric.Source) bool { return s.On == on && s.Each == each })].Labels
+func fieldsTable() string {
+	var rows [][]string
+	eachField(func(f *field.Field, on string) {
+		if f.Label == 0 {
+			rows = append(rows, []string{manualtest.Code(f.Name), f.Type.Name(), on, meaningOf(f)})
+		}
+	})
+	return manualtest.Table([]string{"field", "type", "on", "meaning"}, rows)
 }
 
-func labelMeaning(t *testing.T, label string) string {
-	if meaning, ok := labelMeanings[label]; ok {
-		return meaning
+func meaningOf(f *field.Field) string {
+	meaning := f.Help
+	if choices := event.Choices(f.Input); f.Label != 0 && len(choices) > 0 {
+		meaning += "; one of " + manualtest.Code(choices...)
 	}
-	schema := facts.NewSchema()
-	for _, table := range facts.Tables {
-		if i := schema.Index(table, label); i >= 0 {
-			c := schema.Columns[table][i]
-			return strings.TrimSpace(c.Help + ". " + c.Details)
-		}
+	if f.Privacy() == event.Personal {
+		meaning += "; [personal](../expressions.md#personal-fields)"
 	}
-	t.Errorf("the label %s is no column of the facts; explain it in labelMeanings", label)
-	return ""
+	return meaning
 }

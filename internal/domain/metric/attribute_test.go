@@ -49,8 +49,8 @@ metrics: [{name: declines, on: payment.failed, value: count, labels: [origin, pa
 	if got, want := seriesKeys(t, metrics, f), "declines:app,prepaid,expired_card"; got != want {
 		t.Errorf("with a custom field: got %s, want %s", got, want)
 	}
-	if shape, err := shapeOf([]string{"origin"}, ""); err != nil || shape.Own != "origin" {
-		t.Errorf("rows of the custom field changed their shape: %+v, %v", shape, err)
+	if shape := shapeOf([]string{"origin"}, ""); shape.Own != "origin" {
+		t.Errorf("rows of the custom field changed their shape: %+v", shape)
 	}
 }
 

@@ -82,6 +82,7 @@ type Metric struct {
 	feed     *feed // nil unless it is a hidden metric of an output
 
 	isOutdated bool // see Set.Outdated
+	hasTests   bool
 }
 
 // CountsRows reports whether a metric that is new counts the orders that are known. Sessions, and events without an
@@ -238,7 +239,8 @@ func compile(d *Definition) (m *Metric, key string, err error) {
 	}
 	d = new(*d)
 	d.complete(usualDefaults)
-	m = &Metric{Name: d.Name, Help: d.Help, Unit: d.Unit, MaxSeries: d.MaxSeries, Began: d.Began}
+	m = &Metric{Name: d.Name, Help: d.Help, Unit: d.Unit, MaxSeries: d.MaxSeries, Began: d.Began,
+		hasTests: len(d.Tests) > 0}
 	if d.Ratio != nil {
 		if d.On != "" || d.Value != "" || d.Labels != nil || d.Windows != nil {
 			return nil, "ratio", errors.New("a ratio inherits labels and windows from its parts; " +
@@ -305,7 +307,7 @@ func (m *Metric) compileCounted(d *Definition) (key string, err error) {
 
 	if only != nil {
 		m.where = cmp.Or(m.where, new(condition))
-		m.where.text += " if " + only.String()
+		m.where.text, m.where.isShort = m.where.text+" if "+only.String(), false
 		m.where.add(only)
 		m.where.compile()
 	}

@@ -20,6 +20,7 @@ type condition struct {
 	rest  []*Expression
 	holds func(*Facts, *table.Item) bool
 
+	isShort bool   // it is a single test in the short form
 	never   error  // it compares with a value that no event can have
 	warning string // it may not mean what it seems to
 }
@@ -158,7 +159,7 @@ func (t *shortTest) normalize() (never error) {
 }
 
 func (s source) shortCondition(t shortTest) *condition {
-	c := &condition{never: t.normalize()}
+	c := &condition{never: t.normalize(), isShort: true}
 	c.text = fmt.Sprintf("%s %v %q", t.name, t.negate, t.values)
 	c.tests = []labelTest{{s.field(t.name), t.values, t.negate}}
 	if s.field(t.word) != nil {

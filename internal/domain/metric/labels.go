@@ -160,7 +160,7 @@ func (m *Metric) currency() string {
 	switch {
 	case m.isInBase:
 		return "base"
-	case m.Unit == Money && m.source.stream() == field.Payments && !m.hasFirstSpelling():
+	case m.Unit == Money && m.source.stream() == field.Payments && m.meaning != "sum(amount)":
 		return "money"
 	}
 	return ""

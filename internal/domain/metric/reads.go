@@ -1,7 +1,6 @@
 package metric
 
 import (
-	"regexp"
 	"slices"
 
 	"weir/internal/domain/expr"
@@ -119,10 +118,3 @@ func (c Changing) Differ(before, after *Facts) bool {
 		return wasKnown != isKnown || isKnown && was != is
 	})
 }
-
-// firstSpellings matches the values that format 7 has.
-var firstSpellings = regexp.MustCompile(`^(count|sum\((total|base_total|amount|quantity|price\*quantity|` +
-	`\(price-cost\)\*quantity)\)|quantiles\(seconds (since created|of session)\)|distinct\(\w+\)|` +
-	`top\(\w+ by (count|quantity)\))$`)
-
-func (m *Metric) hasFirstSpelling() bool { return firstSpellings.MatchString(m.Written) }

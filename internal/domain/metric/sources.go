@@ -38,3 +38,11 @@ func (s source) on() string {
 	s.each = false
 	return s.String()
 }
+
+// CountedTypes returns the types of the events that the set's metrics count.
+func (s *Set) CountedTypes() (types []event.Type) {
+	for _, m := range s.metrics {
+		types = append(types, m.source.event)
+	}
+	return types
+}

@@ -7,24 +7,18 @@
 // observations, reads features from them and asks Part.Holds. Group alerts joins the parts and asks Set.Rule for the
 // rest: cooldown, severity, limit.
 //
-// Conditions are parsed by expr-lang/expr, but evaluated here, because its VM has neither a step limit nor unknown
-// values. That VM and CEL also take over ten times as long for a condition, and OPA 500 times.
-//
 //	document.go   Document: what a YAML file says, with positions
 //	source.go     where a definition is in its file, for errors
-//	expression.go parsing: durations, lists and feature windows on top of expr-lang's syntax
-//	advice.go     what to write instead of usual mistakes
+//	expression.go what rules add to the expressions of package expr
 //	list.go       lists: entries as written and as meant
 //	needs.go      the fields of events that rules look at
 //	constant.go   constants in the form that events have
-//	check.go      types: number, money, text, bool, time, duration; every error with line and column
-//	function.go   functions that conditions can call
+//	check.go      binds fields, features and lists; every error with line and column
 //	approx.go     approx(), which converts money to one currency
 //	uncited.go    uncited(), which keeps a condition's events out of the evidence
-//	field.go      fields of events and orders that conditions can name
-//	item.go       the same for an order's items
-//	goods.go      the same for gift cards and deliveries
-//	attribute.go  the same for the shop's own fields
+//	field.go      the entities, and the fields that name them
+//	item.go       comparisons on an order's items
+//	attribute.go  the shop's own fields
 //	knowledge.go  features and rules on known fraud and open reviews
 //	vocabulary.go all names of the language with their meanings, for editors and the manual
 //	compile.go    Document → Set: series, readings, clauses, parts

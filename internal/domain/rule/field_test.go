@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"weir/internal/domain/field"
 	"weir/internal/domain/table"
 	"weir/internal/event"
 	"weir/internal/testkit/eventtest"
@@ -61,7 +62,8 @@ func TestMissingTermsHaveDefaults(t *testing.T) {
 }
 
 func TestEnumeratedValuesAreChecked(t *testing.T) {
-	for name := range fields {
+	for _, f := range field.BuiltIn(field.Rules) {
+		name := f.Name
 		for _, condition := range []string{name + ` == "cod"`, name + ` in ["cod"]`} {
 			_, err := parseAndCompile("", []byte("rules:\n  - id: r\n    on: payment.failed\n    when: "+condition+"\n"))
 			if len(event.Choices(name)) > 0 && (err == nil || !strings.Contains(err.Error(), `"cod"`)) {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"weir/internal/domain/field"
 	"weir/internal/domain/window"
 	"weir/internal/event"
 	"weir/internal/testkit/manualtest"
@@ -21,10 +22,11 @@ func TestManualListsTheLanguage(t *testing.T) {
 This page lists the keys of a rules file, and the names that a condition can use. [Rules](../rules.md) explains how to
 write them. This page is generated from the code by ` + "`make rewrite`.\n" + keySections(t) + `
 ## Operators
-` + wordsTable(t, "operator", append(slices.Clone(wordOperators),
+` + wordsTable(t, "operator", append(termsOf("operator"),
 		word{"==`, `!=", "the values are equal, or differ"},
 		word{"<`, `<=`, `>`, `>=", "compare numbers, money, times or durations"},
-		word{"+`, `-`, `*`, `/`, `%", "arithmetic; a division by zero is unknown"})) + `
+		word{"+`, `-`, `*`, `/`, `%", "arithmetic; a division by zero is unknown"},
+		word{"? :", "chooses between two values: `total > 100 ? 2 : 1`"})) + `
 ## Functions
 ` + wordsTable(t, "function", termsOf("function")) + `
 ## Aggregates
@@ -104,21 +106,17 @@ func wordsTable(t *testing.T, title string, words []word) string {
 }
 
 func fieldsTable(t *testing.T) string {
-	if len(meanings) != len(fields)+len(aggs) {
-		t.Errorf("meanings has %d entries for %d fields and aggregates", len(meanings), len(fields)+len(aggs))
-	}
-
 	var rows [][]string
 	for _, term := range Vocabulary() {
-		f, isBuiltIn := fields[term.Name]
-		if term.Kind != "field" || !isBuiltIn {
+		f := field.BuiltInOfRules(term.Name)
+		if term.Kind != "field" || f == nil {
 			continue
 		}
 		if term.Help == "" {
-			t.Errorf("%s has no entry in meanings", term.Name)
+			t.Errorf("%s has no help", term.Name)
 		}
-		if f.otherwise != "" {
-			term.Help += "; " + manualtest.Code(f.otherwise) + " if the order doesn't say"
+		if f.Otherwise != "" {
+			term.Help += "; " + manualtest.Code(f.Otherwise) + " if the order doesn't say"
 		}
 		kind := term.Type.String()
 		kind = kind[strings.LastIndex(kind, " ")+1:]

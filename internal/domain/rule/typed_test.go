@@ -25,7 +25,7 @@ func holds(t *testing.T, entries, condition string, change func(*Facts)) Tri {
 	}
 	f := orderFacts()
 	change(f)
-	return new(maker).cond(e)(&frame{facts: f})
+	return new(maker).Condition(e)(&frame{facts: f})
 }
 
 func TestPastedListEntriesAreCleanedUp(t *testing.T) {

@@ -77,7 +77,7 @@ func ticks(at event.UnixMilli) (records []sim.Record) {
 		for partitioner.Partition([]byte(key()), livePartitions) != partition {
 			n++
 		}
-		for _, kind := range tickTypes {
+		for _, kind := range []event.Type{event.OrderUpdated, event.PaymentAttempted, event.ShipmentInTransit} {
 			value := fmt.Sprintf(`{"id":"%s-%s","type":%q,"time":%q,"order_id":%q}`, key(), kind, kind, at.Time().Format(time.RFC3339Nano), key())
 			records = append(records, sim.Record{Topic: kind.Stream(), Key: key(), Value: []byte(value), Timestamp: at})
 		}

@@ -1,7 +1,10 @@
-// Package windowed turns a few choices into a metric, previews it on the stored orders, and adds it.
+// Package windowed turns a few choices into a metric, previews it on the stored orders, and adds it. It also runs the
+// tests of metrics.
 //
 //	draft.go    the choices, and their YAML
 //	preview.go  counts stored orders in memory, with the code that backfills a saved metric
+//	tests.go    runs the tests beside a metric, on the simulator
+//	rows.go     the table that both of them query
 //	routes.go   the API
 package windowed
 

@@ -2,7 +2,6 @@ package windowed
 
 import (
 	"errors"
-	"maps"
 	"net/url"
 	"slices"
 	"strconv"
@@ -109,7 +108,17 @@ func (p *preview) answer(now time.Time) (*query.Answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	return query.Run(q, p, now)
+
+	rows := &memoryRows{map[string][]byte{}, p.progress}
+	for key, row := range p.rows {
+		if metric.Empty(row) {
+			continue
+		}
+		if rows.byKey[key], err = row.MarshalVT(); err != nil {
+			return nil, err
+		}
+	}
+	return query.Run(q, rows, now)
 }
 
 // mostSeries returns the number of series in the fullest window.
@@ -121,24 +130,4 @@ func (p *preview) mostSeries() (most int) {
 		most = max(most, series[prefix])
 	}
 	return most
-}
-
-// Progress implements query.Metrics.
-func (p *preview) Progress() query.Progress { return p.progress }
-
-// Scan implements query.Metrics.
-func (p *preview) Scan(start, limit string, fn func(key string, value []byte) error) error {
-	for _, key := range slices.Sorted(maps.Keys(p.rows)) {
-		if key < start || key >= limit || metric.Empty(p.rows[key]) {
-			continue
-		}
-		value, err := p.rows[key].MarshalVT()
-		if err == nil {
-			err = fn(key, value)
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
 }
