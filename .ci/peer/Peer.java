@@ -2,9 +2,11 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.math.BigDecimal;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Properties;
@@ -15,7 +17,10 @@ import org.apache.kafka.streams.KeyValue;
 import org.apache.kafka.streams.StreamsBuilder;
 import org.apache.kafka.streams.StreamsConfig;
 import org.apache.kafka.streams.kstream.Consumed;
+import org.apache.kafka.streams.kstream.Grouped;
 import org.apache.kafka.streams.kstream.KStream;
+import org.apache.kafka.streams.kstream.KTable;
+import org.apache.kafka.streams.kstream.Materialized;
 import org.apache.kafka.streams.kstream.Produced;
 import org.apache.kafka.streams.kstream.Repartitioned;
 import org.apache.kafka.streams.processor.PunctuationType;
@@ -69,15 +74,18 @@ public final class Peer {
     StreamsBuilder b = new StreamsBuilder();
     b.addStateStore(store("rows", true, Serdes.ByteArray()));
     b.addStateStore(store("partial", false, SUM));
-    b.addStateStore(store("totals", true, SUM));
     b.addStateStore(store("customers", true, Serdes.ByteArray()));
     List<String> topics = List.of(prefix + "orders", prefix + "payments", prefix + "shipments");
     KStream<String, byte[]> events = b.stream(topics, Consumed.with(Serdes.String(), Serdes.ByteArray()));
     KStream<String, long[]> out = events.process(Join::new, "rows", "partial");
     out.filter((key, value) -> key.charAt(0) == '!').to(prefix + "peer-alerts", Produced.with(Serdes.String(), SUM));
-    out.filter((key, value) -> key.charAt(0) == '+')
-        .repartition(Repartitioned.with(Serdes.String(), SUM).withName("sums"))
-        .process(Total::new, "totals");
+    KTable<String, long[]> totals = out.filter((key, value) -> key.charAt(0) == '+')
+        .groupByKey(Grouped.with("sums", Serdes.String(), SUM))
+        .reduce(Peer::plus, Materialized.as("totals"));
+    if (Boolean.parseBoolean(System.getenv("PEER_WRITES_WINDOWS"))) {
+      // The table's cache passes each changed window on once for each commit.
+      totals.toStream().map(Peer::window).to(prefix + "peer-windows", Produced.with(Serdes.String(), Serdes.String()));
+    }
     out.filter((key, value) -> key.charAt(0) == '@')
         .repartition(Repartitioned.with(Serdes.String(), SUM).withName("customers"))
         .process(Velocity::new, "customers")
@@ -251,26 +259,37 @@ public final class Peer {
     }
   }
 
-  /** Adds up the sums of all partitions. */
-  private static final class Total implements Processor<String, long[], Void, Void> {
-    private KeyValueStore<String, long[]> totals;
-
-    @Override
-    public void init(ProcessorContext<Void, Void> context) {
-      totals = context.getStateStore("totals");
+  /** Adds up the sums of two partitions. */
+  private static long[] plus(long[] a, long[] b) {
+    long[] total = a.clone();
+    for (int i = 0; i < total.length; i++) {
+      total[i] += b[i];
     }
+    return total;
+  }
 
-    @Override
-    public void process(Record<String, long[]> sum) {
-      long[] total = totals.get(sum.key());
-      if (total == null) {
-        total = new long[sum.value().length];
-      }
-      for (int i = 0; i < total.length; i++) {
-        total[i] += sum.value()[i];
-      }
-      totals.put(sum.key(), total);
-    }
+  /** Returns a window as the outputs in cmd/weir/bench/outputs.go write it, except that it has no revision. */
+  private static KeyValue<String, String> window(String key, long[] sum) {
+    String[] parts = key.substring(1).split(" "); // "region eu-west MINUTE", or "all MINUTE"
+    boolean hasLabel = parts.length == 3;
+    String output = hasLabel ? parts[0] : "global";
+    Instant start = Instant.ofEpochMilli(Long.parseLong(parts[parts.length - 1]) * MINUTE_MS);
+    String value = "{\"output\":\"" + output + "\",\"window_start\":\"" + start
+        + "\",\"window_end\":\"" + start.plusMillis(MINUTE_MS) + "\","
+        + (hasLabel ? "\"" + output + "\":\"" + parts[1] + "\"," : "") + "\"currency\":\"EUR\","
+        + ratio("per_order", sum[3], sum[0]) + ratio("per_payment", sum[4], sum[1])
+        + "\"shipped\":" + sum[2] + ",\"final\":false}";
+    return KeyValue.pair(output + "/1m/" + start + "/" + (hasLabel ? parts[1] + "," : "") + "EUR", value);
+  }
+
+  private static String ratio(String name, long cents, long count) {
+    String average = count == 0 ? "null" : money(Math.round((double) cents / count));
+    return "\"" + name + "\":" + average + ",\"" + name + "_over\":" + money(cents)
+        + ",\"" + name + "_under\":" + count + ",";
+  }
+
+  private static String money(long cents) {
+    return "\"" + BigDecimal.valueOf(cents, 2) + "\"";
   }
 
   /** Finds customers who order too often, or for too much, within 5 minutes. */

@@ -19,7 +19,7 @@ func (w *workloadFlag) Type() string   { return "metrics" }
 func (w *workloadFlag) Set(text string) error {
 	if !bench.IsWorkload(text) {
 		return errors.New("must be w, rekeyed, default, shop, history, fleet, questions, speed, scale, board, joining, " +
-			"backlog, floor, live, rates, instances, stream, fill, year, checkouts, card, ring or all " +
+			"backlog, floor, live, rates, outputs, instances, stream, fill, year, checkouts, card, ring or all " +
 			"(see weir bench --help)")
 	}
 	*w = workloadFlag(text)
@@ -54,8 +54,8 @@ cases and memory with many orders. The sizes are shares of --orders. Most of its
 			`With --config board, weir up stores 300,000 orders (--orders), and gets ten more per second. It measures how
 soon they reach a board of twelve panels, and what one and 1,000 viewers (--clients) cost. It does the same for one
 viewer of Home, also with an order a minute. It needs no cluster. With --data, the orders are kept for the next run.`,
-			`With --config backlog, floor, live, rates, instances, stream, fill, year, checkouts, card or ring, it
-compares one cost with that of another binary (--beside), in alternating rounds (--runs). Each takes at most five
+			`With --config backlog, floor, live, rates, outputs, instances, stream, fill, year, checkouts, card or ring,
+it compares one cost with that of another binary (--beside), in alternating rounds (--runs). Each takes at most five
 minutes on two cores. The last four need no cluster.`,
 			`The benchmark creates topics and groups whose names start with bench-, and deletes them afterwards. "warm"
 numbers exclude startup and the first third of the events. Machines vary, so compare only those of the same run.`),
@@ -78,6 +78,7 @@ numbers exclude startup and the first third of the events. Machines vary, so com
 		"joining (new view servers beside a running one), "+
 		"backlog (w with a view server), live (the same as a live stream), instances (four against one), "+
 		"floor (w against a minimal program), rates (w at three rates, with a plot), "+
+		"outputs (w with its windows written to a topic), "+
 		"stream (a shop's live stream), fill (a new view server on a shop's orders), "+
 		"year (a short history), checkouts (answers under load), card (the same with one card), "+
 		"ring (an attack against unrelated orders), all (every other performance goal, in one table)")

@@ -47,10 +47,8 @@ func (a *alarms) opened(entity string, now time.Time) {
 	}
 }
 
-// read passes the committed records of a topic to take, until ctx ends.
-func (a *alarms) read(
-	ctx context.Context, kafka client.Config, topic string, take func(*kgo.Record, time.Time) error,
-) error {
+// readLive passes the committed records of a topic to take, until ctx ends.
+func readLive(ctx context.Context, kafka client.Config, topic string, take func(*kgo.Record, time.Time) error) error {
 	cl, err := kafka.Client(kgo.ConsumeTopics(topic), kgo.FetchIsolationLevel(kgo.ReadCommitted()),
 		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), kgo.FetchMaxWait(100*time.Millisecond))
 	if err != nil {
@@ -68,7 +66,7 @@ func (a *alarms) read(
 		now := time.Now()
 		for r := range fetches.RecordsAll() {
 			if err := take(r, now); err != nil {
-				return fmt.Errorf("decoding an alert from %s: %w", topic, err)
+				return fmt.Errorf("decoding a record of %s: %w", topic, err)
 			}
 		}
 	}

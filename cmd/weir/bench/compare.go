@@ -32,6 +32,7 @@ var comparisons = map[string]comparison{
 	"rates":     {needsCluster: true, rounds: 1, trials: ratesTrials, rows: ratesRows, plot: plotRates},
 	"stream":    {needsCluster: true, rounds: 2, trials: streamTrials, rows: streamRows},
 	"fill":      {needsCluster: true, rounds: 1, trials: fillTrials, rows: fillRows},
+	"outputs":   {needsCluster: true, rounds: 2, trials: outputsTrials, rows: outputsRows},
 }
 
 // The goals of the comparisons. Those that end in Beside are multiples of the result of d67c236.

@@ -3,11 +3,12 @@
 //
 // `make compare WHAT=…` runs one comparison. On W, backlog measures a backlog with and without a view server, and on
 // Kafka Streams; floor compares one with a minimal program, Kafka Streams and Flink; rates sends 1,000 to 20,000 events
-// per second, and draws bin/bench/rates.svg; live measures the delay from the producer to a websocket; and instances
-// compares four instances with one. With the built-in rules, stream measures a shop's live stream, also with ClickHouse
-// if WEIR_TEST_PYTHON or CLICKHOUSE_URL is set; fill starts a new view server on stored orders; year loads a history
-// into `weir up`; checkouts sends checkouts beside orders, and card does so with one card; and ring compares a card
-// tester's orders with unrelated ones.
+// per second, and draws bin/bench/rates.svg; live measures the delay from the producer to a websocket; outputs measures
+// what it costs to write the windows to a topic, and their delay; and instances compares four instances with one. With
+// the built-in rules, stream measures a shop's live stream, also with ClickHouse if WEIR_TEST_PYTHON or CLICKHOUSE_URL
+// is set; fill starts a new view server on stored orders; year loads a history into `weir up`; checkouts sends
+// checkouts beside orders, and card does so with one card; and ring compares a card tester's orders with unrelated
+// ones.
 //
 //	command.go, options.go               `weir bench`: chooses a measurement, and derives its options
 //	workload.go, shop.go, checkouts.go   the events: reference workload W, a realistic shop, and its checkouts
@@ -19,6 +20,7 @@
 //	buffer_unix.go, buffer_other.go      a small socket buffer, for clients that stop reading
 //	peer.go                              W on Kafka Streams and Flink
 //	latency.go, minutes.go, alert.go     a live stream, from the producer to a websocket
+//	outputs.go                           W's windows in a topic: their cost, their delay, and a check of their values
 //	takeover.go                          pauses while partitions move
 //	history.go                           a year of past orders into `weir up`
 //	import.go                            a table of plain orders, imported through `weir up`

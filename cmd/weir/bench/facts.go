@@ -136,6 +136,9 @@ func aggregates(cells map[string][]byte) ([]string, error) {
 	type line struct{ orders, gross, payments, paid, shipments int64 }
 	lines := map[string]*line{}
 	for text, row := range cells {
+		if metric.IsOutputKey(text) {
+			continue
+		}
 		plain, _ := metric.CutShape(text)
 		key, err := metric.ParseKey(plain)
 		if err != nil {

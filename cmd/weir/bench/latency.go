@@ -22,6 +22,8 @@ type Latency struct {
 	AlertsSeen          int
 	AlertP50, AlertP99  time.Duration // from handing the order to the producer until its alert was read, committed, from the topic
 	AlertMax            time.Duration
+	OutputP50           time.Duration // like P50, until a committed record of an output counts the order
+	OutputP99           time.Duration
 	ProcessCPU          time.Duration
 	ServeCPU            time.Duration
 	StoredCPU           time.Duration // of the view server, from the same start until its facts were complete
@@ -42,6 +44,9 @@ func (l Latency) String() string {
 	if l.IdleCommits > 0 {
 		text += fmt.Sprintf(" idle_commits_per_s=%.1f", l.IdleCommits)
 	}
+	if l.OutputP50 > 0 {
+		text += fmt.Sprintf("\nOUTPUT p50_ms=%.0f p99_ms=%.0f", ms(l.OutputP50), ms(l.OutputP99))
+	}
 	if l.AlertsDue > 0 {
 		text += fmt.Sprintf("\nALERTS due=%d seen=%d p50_ms=%.0f p99_ms=%.0f max_ms=%.0f", l.AlertsDue, l.AlertsSeen, ms(l.AlertP50), ms(l.AlertP99), ms(l.AlertMax))
 	}
@@ -56,24 +61,23 @@ func RunLatency(ctx context.Context, o Options) (l Latency, err error) {
 		return l, err
 	}
 	from := time.Now().Add(o.Warm)
-	m, alerts := &minutes{at: map[int64]*minute{}, from: from}, newAlarms(from)
+	pushed, written, alerts := newMinutes(from), newMinutes(from), newAlarms(from)
 	ws, err := subscribe(ctx, in.server.Listen, o.liveMetric())
 	if err != nil {
 		return l, err
 	}
 	defer ws.Close()
-	readers := make(chan error, 2)
-	go func() { readers <- readFrames(ws, m) }()
+	readers := make(chan error, 3)
+	go func() { readers <- readFrames(ws, pushed) }()
 	reading, stopReading := context.WithCancel(ctx)
 	defer stopReading()
 	if o.alerts() {
-		go func() {
-			if err := alerts.read(reading, in.options.Kafka, in.prefix+"alerts", alerts.takeAlert); err != nil {
-				readers <- err
-			}
-		}()
+		go func() { readers <- readLive(reading, in.options.Kafka, in.prefix+"alerts", alerts.takeAlert) }()
 	}
-	cpuAtStart, err := l.pace(ctx, in, m, alerts)
+	if o.Outputs {
+		go func() { readers <- readLive(reading, in.options.Kafka, in.prefix+windowsTopic, written.takeWindow) }()
+	}
+	cpuAtStart, err := l.pace(ctx, in, []*minutes{pushed, written}, alerts)
 	if err != nil {
 		return l, err
 	}
@@ -82,8 +86,13 @@ func RunLatency(ctx context.Context, o Options) (l Latency, err error) {
 		return l, fmt.Errorf("a reader stopped unexpectedly: %w", err)
 	case <-time.After(3 * time.Second): // the last orders' frames
 	}
-	if err := l.take(m); err != nil {
+	if err := l.take(pushed); err != nil {
 		return l, err
+	}
+	if o.Outputs {
+		if err := l.takeOutput(written); err != nil {
+			return l, err
+		}
 	}
 	if o.alerts() {
 		err = l.takeAlerts(ctx, alerts)
@@ -128,7 +137,7 @@ func (l *Latency) takeFacts(ctx context.Context, in *installation, cpuAtStart ti
 
 // pace sends the stream, and measures what it costs from the end of the warm-up on. It returns the view server's CPU
 // time at that moment.
-func (l *Latency) pace(ctx context.Context, in *installation, m *minutes, alerts *alarms) (time.Duration, error) {
+func (l *Latency) pace(ctx context.Context, in *installation, m []*minutes, alerts *alarms) (time.Duration, error) {
 	o := in.options
 	var from usage
 	var sentFrom int
@@ -150,14 +159,22 @@ func (l *Latency) pace(ctx context.Context, in *installation, m *minutes, alerts
 
 // take has the orders that were seen at the websocket.
 func (l *Latency) take(m *minutes) error {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	l.Seen = len(m.seen)
+	seen := m.delays()
+	l.Seen = len(seen)
 	if l.Seen == 0 {
 		return errors.New("no orders arrived over the websocket")
 	}
-	slices.Sort(m.seen)
-	l.P50, l.P99, l.P999, l.Max = quantile(m.seen, .5), quantile(m.seen, .99), quantile(m.seen, .999), quantile(m.seen, 1)
+	l.P50, l.P99, l.P999, l.Max = quantile(seen, .5), quantile(seen, .99), quantile(seen, .999), quantile(seen, 1)
+	return nil
+}
+
+// takeOutput adds the delays of the orders in the output. It must have all those that the websocket has shown.
+func (l *Latency) takeOutput(m *minutes) error {
+	seen := m.delays()
+	if len(seen) < l.Seen {
+		return fmt.Errorf("the output has counted %d orders, but the websocket %d", len(seen), l.Seen)
+	}
+	l.OutputP50, l.OutputP99 = quantile(seen, .5), quantile(seen, .99)
 	return nil
 }
 
@@ -186,7 +203,7 @@ func quantile(sorted []time.Duration, q float64) time.Duration {
 
 // pace produces o.Rate events a second at their own time, orders, payments and shipments in equal parts. It calls warm
 // once, at the end of the warm-up.
-func pace(ctx context.Context, to *sender, o Options, m *minutes, alerts *alarms, warm func()) error {
+func pace(ctx context.Context, to *sender, o Options, watched []*minutes, alerts *alarms, warm func()) error {
 	w := newWorkload()
 	raises := false
 	w.paced = func(o *order, i int) { raises = o.probe(i) }
@@ -199,7 +216,9 @@ func pace(ctx context.Context, to *sender, o Options, m *minutes, alerts *alarms
 	for elapsed := time.Duration(0); elapsed < o.Warm+o.Measure; elapsed = time.Since(start) {
 		for due := int(elapsed.Seconds() * float64(o.Rate) / 3); orders < due; orders++ {
 			now := time.Now()
-			m.produce(now)
+			for _, m := range watched {
+				m.produce(now)
+			}
 			id := fmt.Sprintf("lat-%d-%09d", run, orders)
 			at := now
 			if place := orders % wPacedFactor; place < wProbeOrders { // the fifth must be the last of them, also where one millisecond brings all

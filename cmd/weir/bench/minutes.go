@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strconv"
 	"sync"
 	"time"
@@ -22,6 +23,15 @@ type minutes struct {
 type minute struct {
 	produced []time.Time
 	seen     int
+}
+
+func newMinutes(from time.Time) *minutes { return &minutes{at: map[int64]*minute{}, from: from} }
+
+// delays returns how long the orders took that have been seen, sorted.
+func (m *minutes) delays() []time.Duration {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return slices.Sorted(slices.Values(m.seen))
 }
 
 func (m *minutes) produce(at time.Time) {

@@ -61,7 +61,11 @@ func (r *runner) writeConfig(w io.Writer) error {
 
 // startRole starts weir process or weir serve on the topics of a prefix, with more environment.
 func (o *Options) startRole(role, prefix, listen string, env ...string) (*Child, error) {
-	args := []string{role, "--config", o.configFile(), "--metrics", o.MetricsFile, "--prefix", prefix,
+	metrics, err := o.metricsFor(prefix)
+	if err != nil {
+		return nil, err
+	}
+	args := []string{role, "--config", o.configFile(), "--metrics", metrics, "--prefix", prefix,
 		"--rules", o.Rules, "--data", o.dataDir(role, prefix, listen), "--listen", listen, "--log-level", "warn"}
 	if role == "process" {
 		args = append(args, "--instance", "bench-"+benchPort(listen))

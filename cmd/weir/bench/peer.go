@@ -1,10 +1,12 @@
 package bench
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -22,6 +24,7 @@ type Peer struct {
 	program string
 	name    string   // of its consumer group, without the run's prefix
 	outputs []string // topics to create for it, each named PREFIX + name + "-" + output
+	env     []string
 	// verify compares its results with weir's; nil if it doesn't publish them.
 	verify func(t *Throughput, ctx context.Context, o Options, topicPrefix string) error
 }
@@ -41,6 +44,13 @@ func KafkaStreams(program string) Peer {
 func Flink(program string) Peer {
 	return Peer{Title: "Flink", program: program, name: "flink", outputs: []string{"orders", "sums", "alerts"},
 		verify: (*Throughput).verifyPeer}
+}
+
+// withWindows returns a Kafka Streams that also writes the topic of wOutputs.
+func (p Peer) withWindows() Peer {
+	p.outputs = append(slices.Clip(p.outputs), windowsTopic)
+	p.env = []string{"PEER_WRITES_WINDOWS=true"}
+	return p
 }
 
 func (p Peer) topics(prefix string) (all []string) {
@@ -64,12 +74,17 @@ func (t *Throughput) runPeer(ctx context.Context, adm *kadm.Client, o Options, p
 	if err := createTopics(ctx, adm, o.Partitions, p.topics(prefix)...); err != nil {
 		return err
 	}
-	c, err := StartProcess("bench "+p.name, p.program, nil, "",
+	c, err := StartProcess("bench "+p.name, p.program, p.env, "",
 		strings.Join(o.Kafka.Brokers, ","), prefix, filepath.Join(o.Dir, p.name))
 	if err != nil {
 		return err
 	}
 	err = p.await(ctx, adm, o, c, prefix, t.Events)
+	if err == nil && slices.Contains(p.outputs, windowsTopic) {
+		var hash string
+		hash, err = awaitWindows(ctx, o, c, prefix+p.name+"-"+windowsTopic)
+		err = cmp.Or(err, t.checkWindows(hash))
+	}
 	cpu, _, stopErr := c.Stop()
 	if err != nil {
 		return errors.Join(fmt.Errorf("running the peer: %w; last output:\n%s", err, c.log), stopErr)

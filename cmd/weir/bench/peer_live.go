@@ -54,8 +54,8 @@ func (p Peer) runLive(ctx context.Context, o Options) (l Latency, err error) {
 	o.Warm += peerWarm
 	alerts := newAlarms(time.Now().Add(o.Warm))
 	var reader errgroup.Group
-	reader.Go(func() error { return alerts.read(ctx, o.Kafka, p.topics(prefix)[0], alerts.takePeerAlert) })
-	err = pace(ctx, to, o, &minutes{at: map[int64]*minute{}}, alerts, func() {
+	reader.Go(func() error { return readLive(ctx, o.Kafka, p.topics(prefix)[0], alerts.takePeerAlert) })
+	err = pace(ctx, to, o, nil, alerts, func() {
 		l.Sent = to.sent
 		l.ProcessCPU, l.BrokerCPU = used()
 	})

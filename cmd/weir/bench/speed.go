@@ -153,10 +153,15 @@ func tryPeer(ctx context.Context, o Options, name string, f figures) (fmt.String
 
 func tryBacklog(ctx context.Context, o Options, name string, f figures) (fmt.Stringer, error) {
 	t, err := RunThroughput(ctx, o)
-	if err == nil {
-		f.add(name, t.perEvent(t.CPU))
+	if err != nil {
+		return t, err
 	}
-	return t, err
+
+	f.add(name, t.perEvent(t.CPU))
+	for _, p := range t.Peers {
+		f.add(p.Title, t.perEvent(p.CPU))
+	}
+	return t, nil
 }
 
 func tryAnswers(ctx context.Context, o Options, name string, f figures) (fmt.Stringer, error) {

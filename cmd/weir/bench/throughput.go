@@ -38,6 +38,7 @@ type Options struct {
 	Duties     bool     // also measure the floor with each Duty
 	Peers      []Peer   // other programs that process W's backlog
 	Served     bool     // also measure a view server until it has stored all orders of W
+	Outputs    bool     // W's windows also go to a topic; see wOutputs
 	Env        []string // more settings for the instances and view servers
 	// Rules and MetricsFile are the files of the children. If they are empty, each version uses its built-in ones.
 	Rules, MetricsFile string
@@ -143,6 +144,10 @@ func RunThroughput(ctx context.Context, o Options) (Throughput, error) {
 		return t, errors.Join(err, all.stop())
 	}
 	runErr := t.follow(ctx, adm, all, prefix, o)
+	var windowsHash string
+	if runErr == nil && o.Outputs {
+		windowsHash, runErr = awaitWindows(ctx, o, all[0], prefix+windowsTopic)
+	}
 	for _, c := range all {
 		if runErr == nil {
 			runErr = t.count(ctx, c)
@@ -165,6 +170,11 @@ func RunThroughput(ctx context.Context, o Options) (Throughput, error) {
 	}
 	if err := t.readFacts(ctx, o, prefix); err != nil {
 		return t, err
+	}
+	if o.Outputs {
+		if err := t.checkWindows(windowsHash); err != nil {
+			return t, err
+		}
 	}
 	if o.Served {
 		if err := t.fillServer(ctx, o, prefix); err != nil {
