@@ -7,15 +7,10 @@ import (
 	"testing"
 
 	"weir/internal/testkit/kafkatest"
-	"weir/internal/testkit/tier"
 )
 
 func TestBenchAnswersQuestionsAsDuckDBDoes(t *testing.T) {
-	tier.Integration(t)
-	python := os.Getenv("WEIR_TEST_PYTHON")
-	if python == "" {
-		kafkatest.SkipLoudly(t, "set WEIR_TEST_PYTHON to a Python with duckdb")
-	}
+	python := kafkatest.Python(t, "duckdb")
 	t.Parallel()
 	r := weir(t, invocation{args: []string{"bench", "--config", "questions", "--orders", "5000", "--data", t.TempDir()},
 		env: []string{"PATH=" + filepath.Dir(python) + string(os.PathListSeparator) + os.Getenv("PATH")}})

@@ -16,10 +16,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"weir/cmd/weir/bench/duckdb"
 	"weir/cmd/weir/env"
 	"weir/configs"
 	"weir/internal/domain/flat"
 	"weir/internal/domain/metric"
+	"weir/internal/testkit/kafkatest"
 	"weir/internal/testkit/tier"
 	"weir/topology/client"
 	"weir/topology/outputs"
@@ -83,24 +85,28 @@ func loadOutputs(name, text string) error {
 
 // market sells orders in successive hours of the past, and knows what the outputs must say about them.
 type market struct {
-	t     *testing.T
-	cl    *kgo.Client
-	rng   *rand.Rand
-	hour  time.Time
-	sold  map[string]string // what each order's record must have
-	cents map[string][]int  // by the end of a window's key
+	t    *testing.T
+	cl   *kgo.Client
+	rng  *rand.Rand
+	hour time.Time
+	sold map[string]string // what each order's record must have
+
+	events  []string // all that it has sent
+	grouped [][]any  // the result of windowsSQL for those; nil until it is needed
 
 	hasMoved bool // the outputs have sent their first revisions to other topics
 }
 
 func newMarket(t *testing.T, kafka string) *market {
 	return &market{t: t, cl: dial(t, kafka), rng: rand.New(rand.NewPCG(1, 2)), sold: map[string]string{},
-		cents: map[string][]int{}, hour: time.Now().UTC().Truncate(time.Hour).AddDate(0, 0, -10)}
+		hour: time.Now().UTC().Truncate(time.Hour).AddDate(0, 0, -10)}
 }
 
 func (m *market) send(topic, id string, at time.Time, fields string) {
 	value := fmt.Sprintf(`{"id":"%s-%s-%d","time":%q,"order_id":%[2]q,%[5]s}`, topic, id, at.Unix(),
 		at.Format(time.RFC3339), fields)
+	m.events = append(m.events, value)
+	m.grouped = nil
 	m.cl.Produce(m.t.Context(), &kgo.Record{Topic: topic, Key: []byte(id), Value: []byte(value)}, nil)
 }
 
@@ -111,8 +117,7 @@ func (m *market) sell(n int) {
 		id, country := fmt.Sprint("o-", len(m.sold)), []string{"DE", "FR", "NZ"}[m.rng.IntN(3)]
 		cents := 100 + m.rng.IntN(9000)
 		total := fmt.Sprintf("%d.%02d", cents/100, cents%100)
-		key := fmt.Sprintf("/1h/%s/%s,EUR", m.hour.Format(time.RFC3339), country)
-		m.sold[id], m.cents[key] = country+" "+total, append(m.cents[key], cents)
+		m.sold[id] = country + " " + total
 		m.send("orders", id, m.hour.Add(time.Duration(m.rng.IntN(3600))*time.Second), fmt.Sprintf(
 			`"type":"order.created","customer_id":"buyer-%s","country":%q,"currency":"EUR","total":%q`, id,
 			country, total))
@@ -129,29 +134,51 @@ func (m *market) sell(n int) {
 	m.hour = m.hour.Add(time.Hour)
 }
 
-// windows is the oracle for an output of orders and gmv.
+// windowsSQL returns the end of each window's key, and its orders and gmv.
+const windowsSQL = `
+select strftime(date_trunc('hour', time), '/1h/%Y-%m-%dT%H:%M:%SZ/') || country || ',' || currency,
+	count(*) || ' ' || sum(total)
+from read_ndjson('events.ndjson',
+	columns = {type: varchar, time: timestamp, country: varchar, currency: varchar, total: 'decimal(18, 2)'})
+where type = 'order.created'
+group by all`
+
+// windows returns what an output of orders and gmv must have, according to DuckDB.
 func (m *market) windows(output string) map[string]string {
-	want := map[string]string{}
-	for key, all := range m.cents {
-		sum := 0
-		for _, cents := range all {
-			sum += cents
+	m.t.Helper()
+	if m.grouped == nil {
+		dir := filepath.Dir(writeFile(m.t, "events.ndjson", strings.Join(m.events, "\n")))
+		answers, err := duckdb.Run(m.t.Context(), kafkatest.Python(m.t, "duckdb"), dir, windowsSQL)
+		if err != nil || len(answers[0].Rows) == 0 {
+			m.t.Fatalf("DuckDB found no windows: %v", err)
 		}
-		want[output+key] = fmt.Sprintf("%d %d.%02d", len(all), sum/100, sum%100)
+		m.grouped = answers[0].Rows
+	}
+
+	want := map[string]string{}
+	for _, row := range m.grouped {
+		want[output+row[0].(string)] = row[1].(string)
 	}
 	return want
 }
 
-// differs returns how the last values of a topic differ from the wanted ones, or "". It fails the test if a revision is
-// skipped or repeated, or if a key has more than the given number of records.
+// differs is like recordsDiffer, for the committed records of a topic.
 func (m *market) differs(topic string, want map[string]string, most int, fields ...string) string {
 	m.t.Helper()
 	found, err := kadm.NewClient(m.cl).ListTopics(kadm.WithAuthorizedOps(m.t.Context()), topic)
 	if err != nil || !found.Has(topic) {
 		return topic + " doesn't exist"
 	}
+	return m.recordsDiffer(topic, readCommitted(m.t, m.cl, topic), want, most, fields...)
+}
+
+// recordsDiffer returns how the last values of a topic's records differ from the wanted ones, or "". It fails the test
+// if a revision is skipped or repeated, or if a key has more than the given number of records.
+func (m *market) recordsDiffer(topic string, records []*kgo.Record, want map[string]string, most int, fields ...string,
+) string {
+	m.t.Helper()
 	got, times := map[string]string{}, map[string]int{}
-	for _, r := range readCommitted(m.t, m.cl, topic) {
+	for _, r := range records {
 		var value map[string]any
 		key := string(r.Key)
 		times[key]++
@@ -161,6 +188,7 @@ func (m *market) differs(topic string, want map[string]string, most int, fields 
 		}
 		got[key] = fmt.Sprint(value[fields[0]], " ", value[fields[1]])
 	}
+
 	for _, key := range slices.Sorted(maps.Keys(want)) {
 		if got[key] != want[key] {
 			return fmt.Sprintf("%s in %s is %q, want %q", key, topic, got[key], want[key])
@@ -217,7 +245,7 @@ func (m *market) sellThroughKills(instances map[string]*running, restart func(na
 }
 
 func TestOutputsAreExactWhileInstancesAreKilled(t *testing.T) {
-	tier.Slow(t)
+	kafkatest.Python(t, "duckdb")
 	longForm(t)
 	up := startUp(t, outputSettings)
 	instances, dir := map[string]*running{}, t.TempDir()
@@ -252,7 +280,7 @@ func (r *running) awaitOutputFault(name, text string) {
 }
 
 func TestAnUnwritableOutputIsPausedAndCatchesUp(t *testing.T) {
-	tier.Slow(t)
+	kafkatest.Python(t, "duckdb")
 	longForm(t)
 	builtIn, err := os.ReadFile("../../configs/metrics.yaml")
 	if err != nil {
@@ -347,7 +375,7 @@ outputs:
 }
 
 func TestMutedInstallationsAndTrialsLeaveTheRealTopicAlone(t *testing.T) {
-	tier.Slow(t)
+	kafkatest.Python(t, "duckdb")
 	longForm(t)
 	kafka, data := embeddedBroker(t), t.TempDir()
 	config := fmt.Sprintf("kafka: {brokers: [%q]}\ntopics: {prefix: v2-, partitions: 2}\n", kafka) + outputSettings
@@ -397,6 +425,7 @@ func TestOutputsSurviveARevokedACLAndCrash(t *testing.T) {
 	if os.Getenv("WEIR_CRASH") == "" {
 		t.Skip("too slow for make test; run `make crash`")
 	}
+	kafkatest.Python(t, "duckdb")
 	dir := t.TempDir()
 	plain := securedKafka(t, dir, "weir-process")
 	sasl, err := os.ReadFile(filepath.Join(dir, "sasl"))
@@ -410,6 +439,7 @@ func TestOutputsSurviveARevokedACLAndCrash(t *testing.T) {
 		t.Fatal(r.err)
 	}
 	m := newMarket(t, plain)
+	firstHour := m.hour
 	adm := kadm.NewClient(m.cl)
 	applyOutputs(t, plain, testOutputs)
 	for _, a := range printedACLs(t, open, "process")[0].ACLs {
@@ -454,8 +484,46 @@ func TestOutputsSurviveARevokedACLAndCrash(t *testing.T) {
 		return serve.outputFault("states")+serve.outputFault("final_hours") == ""
 	})
 
-	out, err := exec.CommandContext(t.Context(), "kcat", "-C", "-b", plain, "-t", "final-hours", "-e", "-q").Output()
-	if n := strings.Count(string(out), `"final":true`); err != nil || n != len(m.cents) {
-		t.Errorf("kcat read %d of %d windows: %v", n, len(m.cents), err)
+	// Late orders revise the first hour in one output, and leave it as it was in the other.
+	const late = 30
+	finals := m.windows("final_hours")
+	m.hour = firstHour
+	m.sell(late)
+	serve.eventually("the revised hour", m.hoursDiffer)
+	serve.wait("the count of ignored orders", func() bool {
+		s, _ := serve.status()
+		return s.Counters[outputs.CounterLate+"final_hours"] == late
+	})
+
+	m.expectInOtherClients(plain, "hours", m.windows("hours"), 1000)
+	m.expectInOtherClients(plain, "final-hours", finals, 1)
+}
+
+// expectInOtherClients checks what kcat and Kafka's console consumer print of a topic of windows.
+func (m *market) expectInOtherClients(kafka, topic string, want map[string]string, most int) {
+	t := m.t
+	t.Helper()
+	committed := len(readCommitted(t, m.cl, topic))
+	for name, cmd := range map[string]*exec.Cmd{
+		"kcat": exec.CommandContext(t.Context(), "kcat", "-C", "-b", kafka, "-t", topic, "-K", "\t", "-e", "-q"),
+		"the console consumer": kafkatest.Tool(t, "org.apache.kafka.tools.consumer.ConsoleConsumer",
+			"--bootstrap-server", kafka, "--topic", topic, "--from-beginning", "--isolation-level", "read_committed",
+			"--formatter-property", "print.key=true", "--max-messages", fmt.Sprint(committed), "--timeout-ms", "60000"),
+	} {
+		cmd.Stderr = t.Output()
+		out, err := cmd.Output()
+		if err != nil {
+			t.Fatalf("%s: %v", name, err)
+		}
+
+		var records []*kgo.Record
+		for line := range strings.Lines(string(out)) {
+			key, value, _ := strings.Cut(line, "\t")
+			records = append(records, kgo.KeyStringRecord(key, value))
+		}
+		if wrong := m.recordsDiffer(topic, records, want, most, "orders", "gmv"); wrong != "" {
+			t.Errorf("in %s, %s", name, wrong)
+		}
+		t.Logf("%s read %d records of %d windows in %s", name, len(records), len(want), topic)
 	}
 }

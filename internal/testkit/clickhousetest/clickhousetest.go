@@ -21,7 +21,6 @@ import (
 	"testing"
 
 	"weir/internal/testkit/kafkatest"
-	"weir/internal/testkit/tier"
 )
 
 //go:embed engine.py
@@ -44,11 +43,7 @@ type Server struct {
 // and give each its own database.
 func Start(t testing.TB) *Server {
 	t.Helper()
-	tier.Integration(t)
-	python := os.Getenv("WEIR_TEST_PYTHON")
-	if python == "" {
-		kafkatest.SkipLoudly(t, "set WEIR_TEST_PYTHON to a Python that has the package chdb")
-	}
+	python := kafkatest.Python(t, "chdb")
 	s, stop, err := Launch(python, t.TempDir())
 	if err != nil {
 		t.Fatal(err)

@@ -104,6 +104,18 @@ func SkipLoudly(t testing.TB, why string) {
 	t.Skip("SKIPPED: " + why)
 }
 
+// Python returns the interpreter that WEIR_TEST_PYTHON names, or skips a test that needs the given packages. It puts
+// the test in the tier of `make integration`.
+func Python(t testing.TB, packages string) string {
+	t.Helper()
+	tier.Integration(t)
+	python := os.Getenv("WEIR_TEST_PYTHON")
+	if python == "" {
+		SkipLoudly(t, "set WEIR_TEST_PYTHON to a Python with "+packages)
+	}
+	return python
+}
+
 var serial atomic.Int64
 
 // Unique returns a name for topics, groups or transactional ids that no other test uses, nor an earlier run.

@@ -29,7 +29,6 @@ import (
 	"weir/internal/testkit/factstest"
 	"weir/internal/testkit/kafkatest"
 	"weir/internal/testkit/sampletest"
-	"weir/internal/testkit/tier"
 	"weir/processors/orders"
 	"weir/topology/erasure"
 	"weir/views/facts"
@@ -52,11 +51,7 @@ func TestMain(m *testing.M) {
 // DuckDB reads CSV files that are written from the final orders, so it shares neither the store nor its blocks.
 // ClickHouse gets the same changes as the store, and a sample of the queries, or all of them in make exact.
 func TestRandomQueriesEqualDuckDB(t *testing.T) {
-	tier.Integration(t)
-	python := os.Getenv("WEIR_TEST_PYTHON")
-	if python == "" {
-		kafkatest.SkipLoudly(t, "set WEIR_TEST_PYTHON to a Python with duckdb")
-	}
+	python := kafkatest.Python(t, "duckdb")
 	queries, generated, public := 60, 1500, 6000
 	if exact.Asked() {
 		queries, generated, public = 1000, 10_000, math.MaxInt

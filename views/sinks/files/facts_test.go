@@ -18,7 +18,6 @@ import (
 	"weir/internal/testkit/factstest"
 	"weir/internal/testkit/kafkatest"
 	"weir/internal/testkit/sinktest"
-	"weir/internal/testkit/tier"
 	"weir/topology"
 	"weir/topology/erasure"
 	"weir/views/sinks"
@@ -167,11 +166,7 @@ func TestErasureReachesTheFactsOfExpiredOrders(t *testing.T) {
 var sqlRunner string
 
 func TestTheManualsSQLGivesTheRightFigures(t *testing.T) {
-	tier.Integration(t)
-	python := os.Getenv("WEIR_TEST_PYTHON")
-	if python == "" {
-		kafkatest.SkipLoudly(t, "set WEIR_TEST_PYTHON to a Python that has the packages duckdb and chdb")
-	}
+	python := kafkatest.Python(t, "duckdb and chdb")
 	page, err := os.ReadFile("../../../docs/sinks.md")
 	if err != nil {
 		t.Fatal(err)
