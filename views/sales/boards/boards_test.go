@@ -208,6 +208,7 @@ func TestInvalidBoardsAreRefused(t *testing.T) {
 	for want, panels := range map[string][]boardPanel{
 		"customer is personal data":     {number("a", "customer:c-1")},
 		"customer_id is personal data":  {number("a", "customer_id~c-1")},
+		"one short condition, such":     {number("a", `total>1 and customer_id == "c-1"`)},
 		"ip is personal data":           {number("a", "ip!:203.0.113.9")},
 		"no metric has the field phone": {number("a", "phone:5550123")},
 		"email is personal data":        {number("a", "email:ann@example.com")},

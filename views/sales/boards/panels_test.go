@@ -42,6 +42,7 @@ func TestInvalidPanelsAreRefused(t *testing.T) {
 		"metric: sales|title: " + strings.Repeat("é", 81): "title: must have 1 to 80",
 		"title: T|metric: gone":                           `metric: there is no metric "gone"`,
 		valid + "where: [carrier:dhl]":                    `where: sales has no label "carrier"`,
+		valid + "where: [country == 'DE']":                "must be one label:value",
 		valid + "where: [customer_id:c-1]":                "where: customer_id is personal data",
 		valid + `where: ["country:FR,customer_id:c-1"]`:   "where: each filter must be one label:value",
 		valid + "by: [carrier]":                           `by: sales has no label "carrier"`,
