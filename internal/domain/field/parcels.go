@@ -81,10 +81,10 @@ func StatusOf(o *table.Order) string {
 	}
 }
 
-// CarrierOf returns the carrier of the order's first parcel that names one.
+// CarrierOf returns the carrier of the order's first parcel that names one, and that wasn't cancelled.
 func CarrierOf(o *table.Order) string {
 	for _, e := range o.Entries {
-		if e.Source != "" && !e.Undone && event.Type(e.Type).IsShipment() {
+		if t := event.Type(e.Type); e.Source != "" && !e.Undone && t.IsShipment() && t != event.ShipmentCancelled {
 			return e.Source
 		}
 	}
