@@ -39,11 +39,7 @@ func (f *frame) check(param, source string) (*node, error) {
 
 // bind binds a field of an expression, which may also have its name in metrics, such as order.first_total.
 func (f *frame) bind(param string, e *node) (err error) {
-	name := e.Str
-	if !HasField(f.src.Schema(), f.read.Table, name) {
-		name = cmp.Or(field.ColumnFor(name, f.read.Table.Bit()), field.ColumnFor(name, ^field.Tables(0)), name)
-	}
-	if e.Binding, err = f.named(param, name); err != nil {
+	if e.Binding, err = f.named(param, f.columnFor(e.Str)); err != nil {
 		refusal, _ := query.IsParam(err)
 		unknown := &expr.Error{At: e.At, Message: refusal.Detail, Name: e.Str}
 		if strings.Contains(refusal.Detail, "did you mean") || strings.Contains(refusal.Detail, " instead") {
@@ -53,6 +49,20 @@ func (f *frame) bind(param string, e *node) (err error) {
 	}
 	e.Type = e.Binding.Kind.Type()
 	return nil
+}
+
+// columnFor returns the column for a name. If only another table has it, named can then say so. But a column of this
+// table never stands in for another table's: on items, dispatched_at is the line's, and not order.dispatched_at.
+func (f *frame) columnFor(name string) string {
+	schema, table := f.src.Schema(), f.read.Table
+	if HasField(schema, table, name) {
+		return name
+	}
+	elsewhere := field.ColumnFor(name, ^table.Bit())
+	if HasField(schema, table, elsewhere) && elsewhere != facts.CreatedAt {
+		elsewhere = ""
+	}
+	return cmp.Or(field.ColumnFor(name, table.Bit()), elsewhere, name)
 }
 
 // constant returns a string that is compared with the column as the column has it.
