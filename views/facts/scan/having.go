@@ -72,8 +72,10 @@ func newHaving(p *plan, q facts.Query) (*having, error) {
 	}
 	h.holds = expr.Filter[int, ranked]{
 		NumberField: func(i int) expr.NumberFunc[ranked] {
-			scale := p.valueScale(i)
-			return func(g ranked) (float64, bool) { return g.values[i] * scale, !math.IsNaN(g.values[i]) }
+			if p.result.Kinds[i] == facts.Duration {
+				return func(g ranked) (float64, bool) { return millisOf(g.values[i]), !math.IsNaN(g.values[i]) }
+			}
+			return func(g ranked) (float64, bool) { return g.values[i], !math.IsNaN(g.values[i]) }
 		},
 		Exponent: func() func(ranked) (int, bool) {
 			return func(g ranked) (int, bool) {
@@ -87,13 +89,9 @@ func newHaving(p *plan, q facts.Query) (*having, error) {
 	return h, nil
 }
 
-// valueScale returns what makes milliseconds of a value that is in seconds.
-func (p *plan) valueScale(i int) float64 {
-	if p.result.Kinds[i] == facts.Duration {
-		return 1000
-	}
-	return 1
-}
+// millisOf converts a value that is in seconds. It rounds to microseconds, because in floats, 1.001 * 1000 is less than
+// 1001. The inner conversion forbids an FMA, as SQL has none.
+func millisOf(seconds float64) float64 { return math.Floor(float64(seconds*1e6)+0.5) / 1000 }
 
 // keeps reports whether a group passes. The condition may be nil.
 func (h *having) keeps(g ranked) bool { return h == nil || h.holds(g) == expr.True }
@@ -101,7 +99,12 @@ func (h *having) keeps(g ranked) bool { return h == nil || h.holds(g) == expr.Tr
 // sql returns the condition on the columns of aggregation.groups. It can't declare aliases, which belong to the rows.
 func (h *having) sql(p *plan, s *statement) string {
 	return sqlWriter[int]{statement: s,
-		numberOf: func(i int) string { return fmt.Sprintf("(v%d * %s)", i, float(p.valueScale(i))) },
+		numberOf: func(i int) string {
+			if p.result.Kinds[i] == facts.Duration {
+				return fmt.Sprintf("(floor(v%d * 1e6 + 0.5) / 1000)", i)
+			}
+			return fmt.Sprint("v", i)
+		},
 		exponent: func() string {
 			if p.converter != nil {
 				return s.exponentOf(s.text(p.converter.Base))
