@@ -19,7 +19,9 @@ var (
 	shortSyntax = regexp.MustCompile(`(?s)^\s*([\w.]+)\s*(!:|<=|>=|[:<>~])(.*)$`)
 	// shortBound matches what may follow <, <=, > or >= in the short form: a number, a time, or a word without a space
 	// before it. So total > amount is an expression.
-	shortBound      = regexp.MustCompile(`^\s*-?\d[\w.:+%-]*( \d[\w.:+%-]*)?\s*$|^[^\s*/+"'(]*$|^\(none\)$`)
+	shortBound = regexp.MustCompile(`^\s*-?\d[\w.:+%-]*( \d[\w.:+%-]*)?\s*$|^[^\s*/+"'(]*$|^\(none\)$`)
+	// addsField matches what looks like a bound, but ends a comparison such as total > 100-refund.
+	addsField       = regexp.MustCompile(`^\s.*([+-][a-z_]|%[a-z_]\w\w)`)
 	startsWithDigit = regexp.MustCompile(`^\s*\d`)
 
 	escaper = strings.NewReplacer("%", "%25", ",", "%2C")
@@ -28,7 +30,7 @@ var (
 // ParseShort returns the parts of a condition in the short form, or false if it is an expression.
 func ParseShort(condition string) (Short, bool) {
 	m := shortSyntax.FindStringSubmatch(condition)
-	if m == nil || strings.ContainsAny(m[2], "<>") && !shortBound.MatchString(m[3]) {
+	if m == nil || strings.ContainsAny(m[2], "<>") && (!shortBound.MatchString(m[3]) || addsField.MatchString(m[3])) {
 		return Short{}, false
 	}
 	return Short{m[1], m[2], m[3]}, true
