@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"weir/internal/domain/expr"
 	"weir/internal/domain/field"
 	"weir/internal/domain/metric"
 	"weir/internal/event"
@@ -147,8 +148,8 @@ func hasLabel(t facts.Table, name string) bool {
 	return name == stageLabel || field.ColumnFor(name, t.Bit()) == name
 }
 
-// columnsOf writes a metric's expression with the columns of a table, or returns false if one is missing. The
-// expression may be nil.
+// columnsOf writes a metric's expression with the columns of a table, or returns false if one is missing, or if
+// that spelling is past the limits of an expression. The expression may be nil.
 func columnsOf(e *metric.Expression, t facts.Table) (text string, ok bool) {
 	if e == nil {
 		return "", true
@@ -163,5 +164,5 @@ func columnsOf(e *metric.Expression, t facts.Table) (text string, ok bool) {
 		ok = ok && f.Column.In&t.Bit() != 0 && (!f.IsCustom || hasLabel(t, f.Name))
 		return f.Column.Name
 	})
-	return text, ok
+	return text, ok && expr.CheckSyntax(text) == nil
 }
