@@ -83,6 +83,7 @@ func valueOf(e *node, o order) string {
 func TestMeaning(t *testing.T) {
 	for want, sources := range map[string][]string{
 		"true": {"total == 19.99", "total > 19.989", "total + 0.01 == 20", "units * 2 + 1 == 7", "units % 2 == 1",
+			"units % 0.1 == 0", "units % 0.7 == 0.2",
 			`country in ["FR", "DE"]`, "units not in [1, 2]", `lower(country) + "-" + card.brand == "de-visa"`,
 			`card.brand startsWith "vi" && card.brand endsWith "sa"`, `card.brand contains "is"`,
 			`country matches "^[A-Z]{2}$"`, "paid_at - at == 1h30m", "at + 2h > paid_at", "at - at == 0s",

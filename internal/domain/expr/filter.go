@@ -28,8 +28,21 @@ func (c Filter[B, F]) Number(e *Node[B]) NumberFunc[F] {
 			decimals, ok := exponent(f)
 			return minor[decimals], ok
 		}
+	case e.Sign == "%":
+		return remainder(c.Number(e.Kids[0]), c.Number(e.Kids[1]))
 	}
 	return CompileNumber[B, F](c, e)
+}
+
+// remainder works on whole numbers of the last decimal. Of floats, 1.5 % 0.1 is 0.1 in Go, but 0 in ClickHouse.
+func remainder[F any](l, r NumberFunc[F]) NumberFunc[F] {
+	scale := math.Pow10(Decimals)
+	return func(f F) (float64, bool) {
+		a, hasA := l(f)
+		b, hasB := r(f)
+		n := math.Mod(math.RoundToEven(a*scale), math.RoundToEven(b*scale)) / scale
+		return n, hasA && hasB && !math.IsNaN(n)
+	}
 }
 
 // Text implements Compiler.

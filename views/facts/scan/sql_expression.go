@@ -74,7 +74,13 @@ func (w sqlWriter[B]) number(e *expr.Node[B]) string {
 	case expr.OpCall:
 		return fmt.Sprintf(numberFunctions[e.Sign], w.number(e.Kids[0]))
 	}
-	return fmt.Sprintf("ifNotFinite(%s %s %s, nan)", w.number(e.Kids[0]), e.Sign, w.number(e.Kids[1]))
+
+	l, r := w.number(e.Kids[0]), w.number(e.Kids[1])
+	if e.Sign == "%" { // round takes a half to the even number
+		return fmt.Sprintf("ifNotFinite(round(%s * %[3]s) %% round(%[2]s * %[3]s) / %[3]s, nan)", l, r,
+			float(math.Pow10(expr.Decimals)))
+	}
+	return fmt.Sprintf("ifNotFinite(%s %s %s, nan)", l, e.Sign, r)
 }
 
 var numberFunctions = map[string]string{
