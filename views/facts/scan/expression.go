@@ -109,12 +109,21 @@ func (r *rowReader) number(c *column) expr.NumberFunc[int32] {
 		}
 	}
 
-	scale := math.Pow10(c.Decimals)
+	scale, bound := math.Pow10(c.Decimals), c.bound()
 	integer := r.integer(c)
 	return func(row int32) (float64, bool) {
 		n := integer(row)
-		return float64(n) / scale, n > -expr.MaxInteger && n < expr.MaxInteger
+		return float64(n) / scale, n > -bound && n < bound
 	}
+}
+
+// bound returns the magnitude from which an expression takes the column's integers for unknown. Those with decimals
+// were made from floats, so they lose nothing.
+func (c *column) bound() int64 {
+	if c.Decimals > 0 {
+		return highest
+	}
+	return expr.MaxInteger
 }
 
 func (r *rowReader) integer(c *column) func(int32) int64 {

@@ -22,8 +22,8 @@ type sqlWriter[B any] struct {
 func (s *statement) rows() sqlWriter[*column] {
 	return sqlWriter[*column]{statement: s,
 		numberOf: func(c *column) string {
-			return s.format("if(%s > %d AND %[1]s < %[3]d, toFloat64(%[1]s) / %[4]s, nan)", c, int64(-expr.MaxInteger),
-				int64(expr.MaxInteger), float(math.Pow10(c.Decimals)))
+			return s.format("if(%s > %d AND %[1]s < %[3]d, toFloat64(%[1]s) / %[4]s, nan)", c, -c.bound(), c.bound(),
+				float(math.Pow10(c.Decimals)))
 		},
 		textOf: func(c *column) string {
 			if c.names != nil {
