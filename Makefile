@@ -252,7 +252,7 @@ exact: ## compare features and alerts with slow reference code on EVENTS (100000
 	WEIR_EXACT_EVENTS=$(EVENTS) $(GO) test -count=1 -timeout 120m -v -run 'Exact$$|RulesFindFraudInWebhooks' ./internal/testkit/simulated ./internal/files/jsonfile ./views/input/mappings
 	WEIR_EXACT_EVENTS=$(EVENTS) $(GO) test -count=1 -timeout 180m -v -run '$(SAMPLED)' ./cmd/weir
 	WEIR_EXACT_EVENTS=$(EVENTS) $(GO) test -count=1 -timeout 60m -v -run 'PlantedRings|PatchedRings|DemoHasOneCase' ./views/fraud/cases/join
-	WEIR_EXACT_EVENTS=$(EVENTS) $(GO) test -count=1 -timeout 120m -v -run 'EqualDuckDB|EqualFreshOnes' ./views/facts/scan
+	WEIR_EXACT_EVENTS=$(EVENTS) $(GO) test -count=1 -timeout 120m -v -run 'EqualDuckDB|EqualFreshOnes' ./views/facts/scan ./internal/testkit/expressions
 	WEIR_EXACT_EVENTS=$(EVENTS) $(GO) test -count=1 -timeout 60m -v -run 'ClickHouseAgrees' ./views/facts/orderlist
 	WEIR_BUSINESS_SEEDS=$${WEIR_BUSINESS_SEEDS:-1-200} $(GO) test -count=1 -timeout 120m -v -run 'AnyOrderOfConnecting' ./cmd/weir
 	WEIR_E2E=full $(GO) test -count=1 -timeout 60m -v -run DashboardInABrowser ./cmd/weir
