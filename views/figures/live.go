@@ -183,23 +183,28 @@ func (l *live) conditionOf(m *metric.Metric) (string, error) {
 
 // equality writes the test that a field has one of some values, or none of them.
 func equality(name string, values []string, negate bool) string {
-	f := fieldOf(name, ^field.Tables(0))
-	quoted := make([]string, len(values))
-	for i, value := range values {
+	if others := without(values, metric.None); len(others) < len(values) {
 		switch {
-		case f != nil && f.Type != expr.Text && value != metric.None:
-			quoted[i] = value
-		case value == metric.None:
-			quoted[i] = `""`
-		default:
-			quoted[i] = strconv.Quote(value)
+		case len(others) == 0 && negate:
+			return "known(" + name + ")"
+		case len(others) == 0:
+			return "not known(" + name + ")"
+		case negate:
+			return "known(" + name + ") and " + equality(name, others, true)
 		}
+		return "(not known(" + name + ") or " + equality(name, others, false) + ")"
 	}
 
-	if len(values) == 1 {
-		return name + map[bool]string{false: " == ", true: " != "}[negate] + quoted[0]
+	written := slices.Clone(values)
+	if f := fieldOf(name, ^field.Tables(0)); f == nil || f.Type == expr.Text {
+		for i, value := range values {
+			written[i] = strconv.Quote(value)
+		}
 	}
-	return name + map[bool]string{false: " in [", true: " not in ["}[negate] + strings.Join(quoted, ", ") + "]"
+	if len(values) == 1 {
+		return name + map[bool]string{false: " == ", true: " != "}[negate] + written[0]
+	}
+	return name + map[bool]string{false: " in [", true: " not in ["}[negate] + strings.Join(written, ", ") + "]"
 }
 
 // fieldsOf is the inverse of columnsOf: it writes an expression on a table with the fields of metrics.

@@ -137,8 +137,7 @@ func TestAQuestionKeptLiveHasTheSameAnswer(t *testing.T) {
 	const split = "?by=channel&where=country:DE,country:FR"
 	for _, m := range set.Metrics() {
 		definitions, err := figures.Live(set, m.Name, []string{"channel"}, request("", split).Where)
-		refused := []string{"buying_sessions", "time_to_complete", "item_revenue_costed", "margin_rate"}
-		if (err != nil) != slices.Contains(refused, m.Name) {
+		if (err != nil) != (m.Name == "buying_sessions") {
 			t.Errorf("%s: %v", m.Name, err)
 		}
 		metrics.Metrics = append(metrics.Metrics, definitions...)
@@ -146,12 +145,22 @@ func TestAQuestionKeptLiveHasTheSameAnswer(t *testing.T) {
 			live[m.Name] = definitions[len(definitions)-1].Name
 		}
 	}
+	filtered := map[string]string{}
+	for _, question := range []string{"gmv?where=total>5", "gmv?where=country:DE,channel:web,paid:true",
+		"orders?where=coupon:(none),country!:FR,country!:ES", "orders?where=refunded or total < 20"} {
+		r := request("", question)
+		d := must(figures.Live(set, r.Name, nil, r.Where))[0]
+		metrics.Metrics, filtered[question] = append(metrics.Metrics, d), d.Name
+	}
 	s := messyShop(t, metrics).settle("2025-03-20T00")
+	for question, kept := range filtered {
+		s.expect(figures.Facts, map[string]string{question: show(s.ask(figures.Stream, kept))})
+	}
 	for name, kept := range live {
 		s.expect(figures.Facts, map[string]string{name + split: show(s.ask(figures.Stream, kept+"?by=channel"))})
 	}
 	for question, want := range map[string]string{"net_sales": "from the facts", "gmv?by=weekday": "weekday",
-		"gmv?where=total>5": "filter on total", "gmv?where=country:DE,channel:web": "only one filter"} {
+		"gmv?where=coupon~x": "can't search text", "gmv?where=sold and total > 5": "only the facts have sold"} {
 		r := request("", question)
 		if _, err := figures.Live(set, r.Name, r.Params["by"], r.Where); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", question, err, want)

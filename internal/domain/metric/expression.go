@@ -85,6 +85,8 @@ func (s source) advice(name string) string {
 	switch {
 	case name == field.BaseTotal:
 		return "; it requires exchange rates, so set enrich.rates_file"
+	case name == "amount":
+		return "; it is only available on payment events and on lines, so write total for the order's"
 	case s.field("order."+name) != nil:
 		return "; write order." + name
 	case s.field("item."+name) != nil:

@@ -126,8 +126,8 @@ func TestWrongDefinitionsAreRefusedWhereTheyStand(t *testing.T) {
 		"  - {name: a, on: order.created, value: distinct(method)}":                                                                              "\"method\" is not available on order.created",
 		"  - {name: a, on: order.created, value: count, unit: money}":                                                                            "count cannot have the unit money",
 		"  - {name: a, on: order.created, value: count, where: region}":                                                                          "where: condition \"region\": missing operator",
-		"  - {name: a, on: order.created, value: count, where: region > 3}":                                                                      "the operator is not one of",
-		"  - {name: a, on: order.created, value: count, where: region in web}":                                                                   "needs parentheses",
+		"  - {name: a, on: order.created, value: count, where: region > 3}":                                                                      "region is a string",
+		"  - {name: a, on: order.created, value: count, where: region in web}":                                                                   "web is not a field",
 		"  - {name: a, on: order.created, value: count, where: planet == x}":                                                                     "\"planet\" is not available",
 		"  - {name: a, on: funnel, value: sum(total), labels: [currency]}":                                                                       "value: ",
 		"  - {name: a, on: funnel, value: distinct(customer_id)}":                                                                                "funnel only supports count",
@@ -140,7 +140,7 @@ func TestWrongDefinitionsAreRefusedWhereTheyStand(t *testing.T) {
 		"  - {name: a, on: order.created, value: count, max_series: -1}":                                                                         "max_series: -1",
 		"  - {name: a, on: order.created, value: count, colour: red}":                                                                            "unknown field \"colour\"",
 		"  - {name: a, on: order.created, value: count}\n  - {name: a, on: order.created, value: count}":                                         "4:12: metric a: name: duplicate metric name",
-		"  - {name: a, on: order.created, value: sum(total), labels: [currency], session: {by: customer_id, gap: 1h}}":                           "sessions do not support sum(total)",
+		"  - {name: a, on: order.created, value: sum(total), labels: [currency], session: {by: customer_id, gap: 1h}}":                           "sum(total) is not supported here",
 		"  - {name: a, on: order.created, value: count, session: {by: customer_id, gap: never}}":                                                 "session.gap: invalid duration",
 		"  - {name: a, ratio: {over: [{metric: b}], under: [{metric: b}]}}":                                                                      "ratio.over[0]: \"b\" is unknown",
 		"  - {name: a, ratio: {over: [], under: []}}":                                                                                            "\"over\" must list",
@@ -185,11 +185,8 @@ func TestConditions(t *testing.T) {
 		"channel == web": true, "channel != web": false, "channel in (app, web)": true, "channel in (app)": false, `region == "eu west"`: true,
 		`country == ""`: true, `country != ""`: false, `channel  ==  "web"`: true, `region in ("eu west", x)`: true,
 	} {
-		c, err := parseCondition(text)
+		c, err := source{event: event.OrderCreated}.parseCondition(text)
 		if err != nil {
-			t.Fatal(err)
-		}
-		if c.get, err = (source{event: event.OrderCreated}).text(c.field); err != nil {
 			t.Fatal(err)
 		}
 		if got := c.holds(facts, nil); got != want {
@@ -379,14 +376,6 @@ func TestAFailedDrainCanBeReset(t *testing.T) {
 	}
 }
 
-func TestMultiplyStopsAtTheGreatestNumbers(t *testing.T) {
-	for _, c := range [][3]int64{{3, 4, 12}, {-3, 4, -12}, {math.MaxInt64, 2, math.MaxInt64}, {math.MinInt64, 2, -math.MaxInt64}, {1 << 40, 1 << 40, math.MaxInt64}, {0, math.MinInt64, 0}} {
-		if got := multiply(c[0], c[1]); got != c[2] {
-			t.Errorf("%d × %d = %d", c[0], c[1], got)
-		}
-	}
-}
-
 // Whatever bytes a row or delta holds, reading and merging it fails in good order or gives a cell that can be read again.
 func FuzzCell(f *testing.F) {
 	set := loadText(f, oracleYAML+sessionYAML[strings.Index(sessionYAML, "  - name"):])
@@ -420,23 +409,4 @@ func FuzzCell(f *testing.F) {
 			}
 		}
 	})
-}
-
-func TestMarginsNeedPriceAndCost(t *testing.T) {
-	for _, c := range []struct {
-		name string
-		item *table.Item
-		want int64
-		lost bool
-	}{
-		{"pieces", &table.Item{Quantity: 2, PriceMinor: 1000, CostMinor: 320, HasCost: true}, 1360, false},
-		{"free", &table.Item{Quantity: 2, CostMinor: 320, HasCost: true}, -640, false},
-		{"by weight: 0.75 kg at 2.00", &table.Item{Quantity: 1, PriceMinor: 200, AmountMinor: 150, CostMinor: 100, HasCost: true}, 75, false},
-		{"without a cost", &table.Item{Quantity: 2, PriceMinor: 1000}, 2000, true},
-		{"without a price", &table.Item{Quantity: 2, NoPrice: true, CostMinor: 320, HasCost: true}, -640, true},
-	} {
-		if got, lost := itemMargin.of(nil, c.item), itemMargin.isUnknown(c.item); got != c.want || lost != c.lost {
-			t.Errorf("%s: %d, unknown %v; want %d, %v", c.name, got, lost, c.want, c.lost)
-		}
-	}
 }

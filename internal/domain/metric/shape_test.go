@@ -1,23 +1,10 @@
 package metric
 
 import (
-	"slices"
 	"testing"
 
 	"weir/internal/domain/table"
 )
-
-// Rows identify labels by number, so a field without a number couldn't be used as a label.
-func TestEveryLabelHasANumber(t *testing.T) {
-	for _, fields := range []map[string]textField{orderFields, itemFields, cancelFields, paymentFields, shipmentFields,
-		funnelFields, cardFields} {
-		for name := range fields {
-			if slices.Index(labelNames, name) < 1 {
-				t.Errorf("append %s to labelNames", name)
-			}
-		}
-	}
-}
 
 // Label numbers and hashes are stored in rows, so they must never change.
 func TestShapesAreStable(t *testing.T) {

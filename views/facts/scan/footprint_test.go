@@ -59,6 +59,8 @@ func TestEveryPartOfAQueryIsInItsKey(t *testing.T) {
 	change = func(path string, v reflect.Value) {
 		before := string(keyOf(q).period(q.Period))
 		switch {
+		case path == ".Values.IsHidden": // the result is the same
+			return
 		case path == ".Zone":
 			q.Zone = must(time.LoadLocation("Asia/Tokyo"))
 		case v.Kind() == reflect.Struct:

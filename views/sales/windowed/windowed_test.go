@@ -48,7 +48,7 @@ func TestMistakesNameTheirField(t *testing.T) {
 		"window: window 1h is longer":     {On: "order.created", Window: "1h", Keep: "1m"},
 		`on: "payment.declined" is not`:   {On: "payment.declined", Window: "1m"},
 		`labels: "bin" is not available`:  {On: "order.created", Window: "1m", Labels: []string{"bin"}},
-		`labels: "a], b" is not`:          {On: "order.created", Window: "1m", Labels: []string{"a], b"}},
+		`labels: "a], b" needs a name`:    {On: "order.created", Window: "1m", Labels: []string{"a], b"}},
 		`"Germany" is not a country code`: {On: "order.created", Window: "1m", Where: "country == Germany"},
 	} {
 		d.Name = "m"
