@@ -146,8 +146,8 @@ func TestAQuestionKeptLiveHasTheSameAnswer(t *testing.T) {
 		}
 	}
 	filtered := map[string]string{}
-	for _, question := range []string{"gmv?where=total>5", "gmv?where=country:DE,channel:web,paid:true",
-		"orders?where=coupon:(none),country!:FR,country!:ES", "orders?where=refunded or total < 20"} {
+	for _, question := range []string{"gmv?where=total>5", "gmv?where=country:DE,channel:web",
+		"orders?where=coupon:(none),country!:FR,country!:ES", "orders?where=known(coupon) or created_total < 20"} {
 		r := request("", question)
 		d := must(figures.Live(set, r.Name, nil, r.Where))[0]
 		metrics.Metrics, filtered[question] = append(metrics.Metrics, d), d.Name
