@@ -26,7 +26,8 @@ func TestSplitIgnoresBracketsAndStrings(t *testing.T) {
 		}
 	}
 
-	if before, after, found := expr.Cut("sum(a / 2)/count/2", "/"); before != "sum(a / 2)" || after != "count/2" || !found {
+	before, after, found := expr.Cut("sum(a / 2)/count/2", "/")
+	if before != "sum(a / 2)" || after != "count/2" || !found {
 		t.Errorf("got %q, %q and %t", before, after, found)
 	}
 	if before, after, found := expr.Cut(`a == " if "`, " if "); before != `a == " if "` || after != "" || found {

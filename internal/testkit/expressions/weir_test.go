@@ -51,8 +51,8 @@ func metricsFile(questions ...*question) string {
 	return file.String()
 }
 
-// play runs metrics in the simulator, under a random schedule. The events are shuffled, some are repeated, and they come
-// in rounds, so that many figures have been committed when a late event changes them.
+// play runs metrics in the simulator, under a random schedule. The events are shuffled, some are repeated, and they
+// come in rounds, so that many figures have been committed when a late event changes them.
 func play(random *rand.Rand, events []sim.Record, metrics string) *simulated.Weir {
 	schedule := pick(random, scenario.Schedules(3)...)
 	schedule.Seed = random.Uint64()

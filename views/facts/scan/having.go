@@ -10,8 +10,8 @@ import (
 	"weir/views/facts"
 )
 
-// AddHaving gives a query a condition on its groups, such as count >= 20. The condition can name the query's values, and
-// have further aggregates, which become hidden values.
+// AddHaving gives a query a condition on its groups, such as count >= 20. The condition can name the query's values,
+// and have further aggregates, which become hidden values.
 func AddHaving(q *facts.Query, condition string) error {
 	names, err := expr.Aggregates(condition)
 	if err != nil {

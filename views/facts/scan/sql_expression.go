@@ -10,8 +10,8 @@ import (
 	"weir/views/facts"
 )
 
-// sqlWriter writes an expression as SQL that does what expr.Filter does. An unknown number is NaN, and an unknown string
-// is NULL, so that both spread by themselves, and no operand has to be written twice. A condition is never NULL.
+// sqlWriter writes an expression as SQL that does what expr.Filter does. An unknown number is NaN, and an unknown
+// string is NULL, so that both spread by themselves, and no operand has to be written twice. A condition is never NULL.
 type sqlWriter[B any] struct {
 	*statement
 	numberOf, textOf func(B) string // a flag is a string
