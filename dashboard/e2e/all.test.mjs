@@ -6,6 +6,7 @@ import { casePage } from './case.mjs'
 import { cases } from './cases.mjs'
 import { connections } from './connections.mjs'
 import { explore } from './explore.mjs'
+import { expressions } from './expressions.mjs'
 import { decisions } from './decisions.mjs'
 import { demo } from './demo.mjs'
 import { figures } from './figures.mjs'
@@ -72,5 +73,5 @@ describe('the dashboard', { concurrency: true }, () => {
     void inOrder(importing, undo, risk, questions, learn))
   describe('on the demo and a long history', { concurrency: 1 }, () => void inOrder(demo, hour, history, moving))
   describe('as an engineer', { concurrency: 1 }, () =>
-    void inOrder(pipelineFlow, pipelineEvents, pipelineLetters, pipelineMetrics, selfMonitoring))
+    void inOrder(pipelineFlow, pipelineEvents, pipelineLetters, pipelineMetrics, expressions, selfMonitoring))
 })

@@ -97,11 +97,10 @@ export function pipelineMetrics(at) {
       await shows(page, 'the YAML', text('.snippet pre'), /^name: declines_by_bin .*\[bin\].*every: "5m:1m"/)
       await shows(page, 'the preview', rows, '424242 0 3,555555 0 1')
 
-      await page.selectOption('[aria-label="Filter by"]', 'country')
-      await page.fill('[aria-label="Filter value"]', 'Germany')
-      await shows(page, 'the mistake', text('.windows-preview .state'), /not a country code/)
+      await page.fill('[aria-label=Filter]', 'country == Germany')
+      await shows(page, 'the mistake', text('#problem-where'), /not a country code/)
       page.wrong = page.wrong.filter(what => !what.includes('422')) // that mistake
-      await page.fill('[aria-label="Filter value"]', 'de')
+      await page.fill('[aria-label=Filter]', 'country == de')
       await shows(page, 'the filtered preview', rows, '424242 0 3,555555 0 1')
       await check(page, 'the form')
 

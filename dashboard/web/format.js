@@ -12,6 +12,9 @@ function fmt(options) {
 
 export const number = (v, digits = 0) => v == null ? '–' : fmt({ maximumFractionDigits: digits }).format(v)
 
+/** Writes at least three significant digits of a number, if it has them: 0.0425, 12.5, 1,284. */
+export const decimal = v => Math.abs(v) < 100 ? fmt({ maximumSignificantDigits: 3 }).format(v) : number(v)
+
 /** 1,284 → {text:'1,284'}; 1,680,000 → {text:'1.68', unit:'M'} */
 export function short(v) {
   if (v == null) return { text: '–', unit: '' }
@@ -66,6 +69,7 @@ export const percentText = (v, digits) => percent(v, digits) + (v == null || !is
 /** Seconds as the two largest units: [['5','h'],['12','min']] */
 export function duration(s) {
   if (s == null || !isFinite(s)) return [['–', '']]
+  if (s <= -10) return duration(-s).map(([n, unit], i) => [i ? n : '-' + n, unit])
   if (s < 10) return [[number(s, 1), 's']]
   const units = [['d', 86400], ['h', 3600], ['min', 60], ['s', 1]]
   const i = units.findIndex(([, n]) => s >= n)

@@ -64,15 +64,60 @@ export const roundTo = (t, step) => Math.round(t / step) * step
 export const earlier = ({ months, tz }, t) =>
   tz ? shiftMonths(t, -months) : t + roundTo(shiftMonths(t - offset(t), -months) - (t - offset(t)), DAY)
 
+const STRING = /(?<!\w)(?:"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|`[^`]*`)/g
+const withoutStrings = text => text.replace(STRING, string => ' '.repeat(string.length))
+
+/** Splits a text at the commas that are outside strings and brackets. */
+export function splitList(text) {
+  const parts = []
+  let start = 0, depth = 0
+  for (const { 0: sign, index } of withoutStrings(text).matchAll(/[()[\]{},]/g)) {
+    if (sign !== ',') depth += '([{'.includes(sign) ? 1 : -1
+    else if (depth <= 0) {
+      parts.push(text.slice(start, index))
+      start = index + 1
+    }
+  }
+  return [...parts, text.slice(start)]
+}
+
+const KEYWORD = /^(and|or|not|in|contains|startsWith|endsWith|matches|true|false)$/
+/** Returns the fields that an expression reads. */
+export const namesIn = expression => (withoutStrings(expression).match(/(?<![\w.])[a-z_][\w.]*(?![\w.]|\s*\()/gi) ?? [])
+  .filter(name => !KEYWORD.test(name))
+
+// These tell the short form from an expression, as ParseShort in internal/domain/expr does.
+const SHORT = /^\s*([\w.]+)\s*(!:|[<>]=?|[:~])(.*)$/s
+const BOUND = /^\s*-?\d[\w.:+%-]*( \d[\w.:+%-]*)?\s*$|^[^\s*/+"'(]*$|^\(none\)$/
+
+function shortCondition(text) {
+  const [, field, operator, value] = SHORT.exec(text) ?? []
+  const isComparison = /[<>]/.test(operator)
+  if (!field || (isComparison && !BOUND.test(value))) return null
+  const plain = value.replaceAll('%2C', ',').replaceAll('%25', '%')
+  return [field + operator.replace(':', ''), isComparison ? plain.trim() : plain]
+}
+
+export const MAX_CONDITIONS = 16
+
 /**
  * Parses the conditions of an address into [label, value]. Any operator but the colon stays at the end of the label:
- * country!:DE gives country!, and total>=5 gives total>=. A comma within a value is %2C.
+ * country!:DE gives country!, and total>=5 gives total>=. A comma within a value is %2C. An expression is the value of
+ * the label ''.
  */
-export const conditions = text => (text ?? '').split(',').map(c => /^([^:<>~]+)(?::|([<>]=?|~))(.*)$/s.exec(c))
-  .filter(Boolean).slice(0, 16)
-  .map(([, label, operator = '', value]) => [label + operator, value.replaceAll('%2C', ',').replaceAll('%25', '%')])
-export const written = list => list.map(([label, value]) =>
-  label + (/[<>=~]$/.test(label) ? '' : ':') + value.replaceAll('%', '%25').replaceAll(',', '%2C')).join(',')
+export function conditions(text) {
+  const all = []
+  for (let rest = text ?? ''; rest && all.length < MAX_CONDITIONS;) {
+    const [first] = rest.split(',', 1), short = shortCondition(first)
+    const source = short ? first : splitList(rest)[0]
+    if (source.trim()) all.push(short ?? ['', source.trim()])
+    rest = rest.slice(source.length + 1)
+  }
+  return all
+}
+
+export const written = list => list.map(([label, value]) => !label ? value
+  : label + (/[<>=~]$/.test(label) ? '' : ':') + value.replaceAll('%', '%25').replaceAll(',', '%2C')).join(',')
 
 /** An axis end that is a round number, so that the axis grows in steps. */
 export function nice(max) {

@@ -19,7 +19,8 @@ function described(name: string): Queried {
   const { kind = '', unit = '' } = metric ?? figure ?? {}
   const ofFacts = !figure ? [] : figure.stock ? ['now'] : ['1m', '1h', '1d']
   const windows = metric?.windows.map(w => w.name) ?? ofFacts
-  return { name, kind, unit, windows, labels: [...(metric?.labels ?? []), ...(figure?.fields.filter(isLabel) ?? [])] }
+  const labels = [...(metric?.labels ?? []), ...(figure?.fields.filter(isLabel) ?? [])]
+  return { name, kind, unit, derived: metric?.derived ?? true, windows, labels }
 }
 
 /** Shows text to paste, with a button that copies it. */

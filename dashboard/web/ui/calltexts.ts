@@ -7,6 +7,8 @@ export interface Queried {
   name: string
   kind: string
   unit: string
+  /** It is computed from other metrics. A ratio that isn't is an average. */
+  derived: boolean
   /** The names of the windows that PromQL has. */
   windows: string[]
   /** The fields that PromQL has as labels. */
@@ -59,9 +61,10 @@ ws.onopen = () => {
 }
 
 /** Returns the name of a figure's gauge. See valueName in views/sales/promql. */
-function gaugeOf({ name, kind, unit }: Queried) {
+function gaugeOf({ name, kind, unit, derived }: Queried) {
   if (unit === 'seconds') return `shop_${name}_seconds`
-  return kind === 'ratio' && unit !== 'money' ? `shop_${name.replace(/_rate$/, '')}_ratio` : 'shop_' + name
+  const isShare = kind === 'ratio' && unit !== 'money' && (derived || unit === 'ratio')
+  return isShare ? `shop_${name.replace(/_rate$/, '')}_ratio` : 'shop_' + name
 }
 
 /** Writes the values of one field as a matcher. */
@@ -74,7 +77,7 @@ function matcher(label: string, values: string[]) {
 
 /** Returns the figure in PromQL, or null if PromQL can't filter or split it in this way. */
 function promQL(figure: Queried, params: URLSearchParams, server: Server): Call | null {
-  const where: string[][] = conditions(params.getAll('where').join())
+  const where: string[][] = params.getAll('where').flatMap(conditions)
   const by = params.getAll('by').filter(Boolean).join()
   const fields = [...where.map(([label]) => label.replace(/!$/, '')), ...(by ? by.split(',') : [])]
   // PromQL has no calendar, so days in a time zone become hours.

@@ -1,15 +1,17 @@
-// Completes names in the rule editor: fields, functions, features, lists, entities and event types.
+// Completes names in rules and metrics: fields, functions, features, lists, entities and event types.
 import { useState } from 'preact/hooks'
 import type * as api from 'weir/api'
 import { useAsk } from '../api.js'
 import { h } from '../html.js'
+
+export type Term = Pick<api.RuleTerm, 'kind' | 'name' | 'meaning' | 'windows'> & { type?: string }
 
 interface Offer {
   /** The text before the caret that a choice replaces. */
   word: string
   line: number
   column: number
-  terms: api.RuleTerm[]
+  terms: Term[]
 }
 
 const EXPRESSION = ['field', 'aggregate', 'function', 'feature', 'entity', 'operator', 'list']
@@ -28,7 +30,7 @@ const VISIBLE_PHRASES = 18
 const LINE_PX = 20
 
 /** Returns the text that choosing a term inserts. */
-function spelling({ kind, name, windows = [] }: api.RuleTerm) {
+function spelling({ kind, name, windows = [] }: Term) {
   if (kind === 'list') return '@' + name
   if (kind === 'aggregate' || kind === 'function') return name + '('
   return windows.length > 1 ? `${name}[${windows[0]}]` : name
@@ -44,33 +46,40 @@ function keyOf(lines: string[]) {
 }
 
 /** Finds the terms that fit at the caret. Without a started word, it offers some only if asked. */
-export function offerAt(before: string, all: api.RuleTerm[], asked: boolean): Offer | null {
+export function offerIn(before: string, all: Term[], asked: boolean): Offer | null {
   const lines = before.split('\n')
   const last = lines.at(-1)!
   const word = /@?[\w.]*$/.exec(last)![0]
   const inStringOrComment = /(#.*|(=|\[|,|With|contains|matches)\s*["'][^"']*)$/.test(last)
   if (inStringOrComment || /^\d/.test(word) || (!word && !asked)) return null
-  const kinds = KINDS[keyOf(lines)] ?? []
-  const rank = (t: api.RuleTerm) => [
-    t.name === word,
-    spelling(t).startsWith(word),
-    word.length > 2 && t.name.includes(word),
-  ]
+  const rank = (t: Term) => [t.name === word, spelling(t).startsWith(word), word.length > 2 && t.name.includes(word)]
   const terms = all
-    .filter(t => kinds.includes(t.kind) && rank(t).includes(true))
+    .filter(t => rank(t).includes(true))
     .filter((t, i, list) => list.findIndex(other => spelling(other) === spelling(t)) === i)
     .sort((a, b) => rank(a).indexOf(true) - rank(b).indexOf(true))
   if (terms.every(t => spelling(t) === word)) return null
   return { word, line: lines.length, column: last.length - word.length, terms }
 }
 
-/**
- * Returns props for the editor's textarea, and the list of suggestions, which belongs directly above the editor. With
- * `suggest`, the text is one sentence: the list belongs below it, and also opens on a click and after each choice.
- */
-export function useCompletion(enabled: boolean, setText: (text: string) => void, suggest?: typeof offerAt) {
+/** Is like offerIn for a rule's YAML, where the key at the caret decides which kinds of terms fit. */
+export function offerAt(before: string, all: Term[], asked: boolean) {
+  const kinds = KINDS[keyOf(before.split('\n'))] ?? []
+  const fitting = all.filter(term => kinds.includes(term.kind))
+  return offerIn(before, fitting, asked)
+}
+
+interface Options {
+  /** With it, the text is one sentence: the list belongs below it, and also opens on a click and after each choice. */
+  suggest?: typeof offerAt
+  /** By default, those of rules. */
+  terms?: Term[]
+}
+
+/** Returns props for the editor's textarea, and the list of suggestions, which belongs directly above the editor. */
+export function useCompletion(enabled: boolean, setText: (text: string) => void, { suggest, terms }: Options = {}) {
   const [field, setField] = useState<HTMLTextAreaElement | null>(null) // known from its first focus on
-  const all: api.RuleTerm[] = useAsk(enabled && field ? '/v1/rules/vocabulary' : null).data?.terms ?? []
+  const ofRules = useAsk(enabled && field && !terms ? '/v1/rules/vocabulary' : null)
+  const all: Term[] = terms ?? ofRules.data?.terms ?? []
   const [typed, setTyped] = useState<{ before: string; asked: boolean } | null>(null)
   const [active, setActive] = useState(0)
   if (!enabled) return {}
@@ -82,7 +91,7 @@ export function useCompletion(enabled: boolean, setText: (text: string) => void,
     setActive(0)
   }
 
-  function choose(term: api.RuleTerm) {
+  function choose(term: Term) {
     const rest = /^[\w.]*/.exec(field!.value.slice(field!.selectionStart))![0]
     field!.setSelectionRange(field!.selectionStart - offer!.word.length, field!.selectionStart + rest.length)
     document.execCommand('insertText', false, spelling(term)) // unlike setting the value, this can be undone
@@ -103,7 +112,7 @@ export function useCompletion(enabled: boolean, setText: (text: string) => void,
     e.preventDefault()
   }
 
-  const visible = suggest ? VISIBLE_PHRASES : VISIBLE
+  const visible = suggest && !offer?.terms.some(term => term.meaning) ? VISIBLE_PHRASES : VISIBLE
   const first = Math.max(0, active - visible + 1)
   const left = offer && `min(${offer.column}ch + ${50 - field!.parentElement!.scrollLeft}px, 100% - var(--width))`
   return {

@@ -4,6 +4,7 @@ import type * as api from 'weir/api'
 import { ask } from '../api.js'
 import * as f from '../format.js'
 import { Fragment, h } from '../html.js'
+import { conditions } from '../model.js'
 import { Icon } from '../icons.js'
 import { hasRole } from '../session.js'
 import { sentenceOf } from '../parts.js'
@@ -37,16 +38,19 @@ export const spanWord = (span: string) =>
 
 const OPERATORS: Record<string, string> = { ':': ' ', '!:': ' not ', '~': ' contains ' }
 
+function filterWords(filter: string) {
+  if (conditions(filter).some(([label]) => !label)) return filter // it has an expression
+  return filter
+    .replace(/(?<=^(\w+)!?:).+/, (code, field) => nameOf(field, code))
+    .replace(/\s*(!:|:|[<>]=?|~)\s*/, (_, operator) => OPERATORS[operator] ?? ` ${operator} `)
+    .replaceAll('_', ' ')
+    .replaceAll('%2C', ',')
+    .replaceAll('%25', '%')
+}
+
 /** Names what a monitor watches, such as "Orders (country France)". */
 export function subjectOf({ metric, where, quantile }: Pick<Monitor, 'metric' | 'where' | 'quantile'>) {
-  const filters = where.map(w =>
-    w
-      .replace(/(?<=^(\w+)!?:).+/, (code, field) => nameOf(field, code))
-      .replace(/!:|:|[<>]=?|~/, operator => OPERATORS[operator] ?? ` ${operator} `)
-      .replaceAll('_', ' ')
-      .replaceAll('%2C', ',')
-      .replaceAll('%25', '%'),
-  )
+  const filters = where.map(filterWords)
   const name = vitalOf(metric)?.name ?? titleOf(metric)
   const details = quantile ? ['p' + +(quantile * 100).toFixed(2), ...filters] : filters
   return details.length ? `${name} (${details.join(', ')})` : name
@@ -95,7 +99,7 @@ function formatOf({ unit, currency, exponent }: api.MonitorPreview) {
   return (v: number, top?: number) => {
     if (unit === 'money') return top ? f.moneyAxis(v, currency, exponent, top) : f.moneyText(v, currency, exponent)
     if (unit === 'ratio') return f.percent(v, top ? 0 : 1) + '%'
-    return unit === 'seconds' ? f.durationText(v) : f.number(v, Math.abs(v) < 10 ? 1 : 0)
+    return unit === 'seconds' ? f.durationText(v) : f.decimal(v)
   }
 }
 

@@ -16,7 +16,7 @@ import { openedAt } from '../../store.js'
 import { caseMoney, moneyNote } from '../../ui/cases/money.js'
 import { OrderStatus, keyOf, totalOf, useOrders } from '../../ui/feed.js'
 import { AddToBoard } from '../../ui/metric/addtoboard.js'
-import { formatOf, whereParam } from '../../ui/metric/view.js'
+import { formatOf, isDistribution, whereParam } from '../../ui/metric/view.js'
 import { shopName } from '../../ui/known.js'
 import { nameOf } from '../../ui/names.js'
 import { NoOrders, hasOrders } from '../../ui/noorders.js'
@@ -115,7 +115,7 @@ function useFigure(of: Selection, { from, to, total, meta }: api.OrderList) {
   const isWhole = of.source && from && !meta.partial && !of.q && !of.state.length && !of.risk_status.length
   const convert = of.where.filter(([label]) => label === 'currency').length !== 1
   const params = { source: 'facts', window: 'all', from, to, where: whereParam(of.where), tz: f.zone(), convert }
-  const isOneNumber = figure && !['top', 'quantiles'].includes(figure.kind)
+  const isOneNumber = figure && figure.kind !== 'top' && !isDistribution(figure)
   const path = isWhole && isOneNumber ? `/v1/metrics/${of.metric}?${query(params)}` : null
   const answer: api.Answer | null = useLive(path).data
   if (answer?.series.length !== 1) return ''

@@ -8,7 +8,7 @@ import { go, route } from '../../router.js'
 import { plural, sentence } from '../../say.js'
 import { ordersAt, shownSpan } from '../../store.js'
 import { titleOf } from '../../ui/figures.js'
-import { OPERATORS, fieldOf, shownFilters } from '../../ui/metric/view.js'
+import { OPERATORS, fieldOf, isExpression, readsOnly, shownFilters } from '../../ui/metric/view.js'
 import type { Filter } from '../../ui/metric/view.js'
 import { nameOf } from '../../ui/names.js'
 
@@ -90,10 +90,16 @@ export function selection(): [Selection, ignored: Filter[]] {
   const kindIn = (table: api.FactCatalogue['tables'][0], one: Filter) =>
     table.fields.find(field => field.name === fieldOf(one))?.kind
   const needsFacts = (one: Filter) =>
-    one[0] !== fieldOf(one) || DERIVED.test(one[0]) || tables.some(table => (kindIn(table, one) ?? 'text') !== 'text')
+    isExpression(one) ||
+    one[0] !== fieldOf(one) ||
+    DERIVED.test(one[0]) ||
+    tables.some(table => (kindIn(table, one) ?? 'text') !== 'text')
   if (s.source || !s.where.some(needsFacts)) return [s, []]
   if (s.metric) return [{ ...s, source: 'facts' }, []]
-  const fitting = tables.map(table => ({ table: table.name, where: s.where.filter(one => kindIn(table, one)) }))
+  const fitting = tables.map(table => {
+    const fields = table.fields.map(field => field.name)
+    return { table: table.name, where: s.where.filter(one => readsOnly(one, fields)) }
+  })
   const [best] = s.outcome.length ? [] : fitting.sort((a, b) => b.where.length - a.where.length)
   const where = best?.where ?? s.where.filter(one => !needsFacts(one))
   return [{ ...s, where, ...(best && { source: 'facts', table: best.table }) }, s.where.filter(w => !where.includes(w))]
@@ -142,7 +148,8 @@ export function describe(s: Selection, list: api.OrderList, figure = '') {
   for (const [label, some] of values) {
     const [field, operator = ''] = label.split(/([!<>=~]+)$/)
     const [word, value, isNot] = [labelWord(field).toLowerCase(), some.join(' or '), operator === '!']
-    if (/^(true|false)$/.test(value)) flags.push((value === 'true') === isNot ? 'not ' + word : word)
+    if (!label) flags.push(...some.map(expression => 'where ' + expression))
+    else if (/^(true|false)$/.test(value)) flags.push((value === 'true') === isNot ? 'not ' + word : word)
     else if (value === '(none)') details.push((isNot ? 'a known ' : 'no ') + word)
     else {
       const names = operator === '~' ? value : some.map(one => nameOf(field, one)).join(' or ')

@@ -2,6 +2,7 @@
 import { figureOf } from '../../range.js'
 import { STAND_INS, titleOf } from '../../ui/figures.js'
 import { type Has, isKnown } from '../../ui/has.js'
+import { isDistribution } from '../../ui/metric/view.js'
 import type { Filter } from '../../ui/metric/view.js'
 
 export interface Measure {
@@ -27,13 +28,13 @@ const VARIANTS: Record<string, Partial<Measure>> = {
 
 export function measureOf(name: string): Measure {
   const { figure = name, ...variant } = VARIANTS[name] ?? {}
-  const { kind, unit = '' } = figureOf(figure) ?? {}
+  const { unit = '' } = figureOf(figure) ?? {}
   const title = titleOf(name)
   const allTime = /^(lifetime|unshipped)/.test(name)
   return {
     name,
     figure,
-    title: kind === 'quantiles' ? 'Median ' + title.toLowerCase() : title,
+    title: isDistribution(figureOf(figure)) ? 'Median ' + title.toLowerCase() : title,
     unit,
     where: [],
     allTime,

@@ -2,12 +2,12 @@
 // tested and saved like any other.
 import type { ComponentChildren } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
-import type * as api from 'weir/api'
 import { h } from '../../html.js'
 import { sentenceOf } from '../../parts.js'
 import { route } from '../../router.js'
 import { shop } from '../../shop.js'
 import { offerAt, useCompletion } from '../../ui/completion.js'
+import type { Term } from '../../ui/completion.js'
 import type { Edited } from '../../ui/definition.js'
 import { freeId, valueOf, withKeys } from '../../ui/yaml.js'
 import { inWords, translate } from './phrases.js'
@@ -62,14 +62,14 @@ export function setRule(d: Edited, yaml: string) {
 }
 
 /** Suggests the phrases that can follow, or else the names of the rule language. */
-function suggest(before: string, all: api.RuleTerm[], asked: boolean) {
+function suggest(before: string, all: Term[], asked: boolean) {
   const { code, suggestions } = read(before)
   const isInWord = /\S$/.test(before)
   const fitting = suggestions.filter(([name, word]) => (word ? name.length > word.length : !isInWord))
   if (code && isInWord) return null
   if (fitting.length === 0) return offerAt('when: ' + before, all, asked)
   const [[, word]] = fitting
-  const terms = fitting.filter(one => one[1] === word).map(([name]) => ({ name: name + ' ' }) as api.RuleTerm)
+  const terms = fitting.filter(one => one[1] === word).map(([name]) => ({ name: name + ' ' }) as Term)
   return { word, terms, line: 0, column: 0 }
 }
 
@@ -111,7 +111,7 @@ export function Condition({ d, control }: { d: Edited; control: ComponentChildre
     const start = route.value.params.get('if')
     if (d.fresh && start && !when) type(start)
   }, [])
-  const completion = useCompletion(true, type, suggest)
+  const completion = useCompletion(true, type, { suggest })
   return (
     <section class="panel c7 condition" aria-labelledby="p-def">
       <header>

@@ -53,7 +53,7 @@ export function useMetric(metric: string | null, params: Record<string, unknown>
   const asked = useLive(path)
   const answer: api.Answer | null = asked.data
   const points = answer?.series[0]?.points ?? []
-  const raw = points[0]?.quantiles?.['0.5'] ?? points[0]?.value
+  const raw = points[0]?.value
   const zero = answer && isAdditive(metric!) && !isUnpaid(answer) ? 0 : null
   const value = raw == null ? zero : Number(raw)
   const text = isUnpaid(answer) ? NONE_PAID : writer(answer)(value)
@@ -180,7 +180,7 @@ export function writer(answer: api.Answer | null, largest = 0) {
     if (value == null) return '–'
     if (answer?.unit === 'ratio') return f.percent(value, top ? 0 : 1) + '%'
     if (answer?.unit === 'seconds') return f.durationText(value)
-    if (answer?.unit !== 'money') return f.number(value)
+    if (answer?.unit !== 'money') return answer?.kind === 'count' ? f.number(value) : f.decimal(value)
     return top
       ? f.moneyAxis(value, currency, exponent, top)
       : f.figureMoney({ amount: value.toFixed(0), currency, exponent }, largest)

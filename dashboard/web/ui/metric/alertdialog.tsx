@@ -12,7 +12,7 @@ import { amountOf } from '../../say.js'
 import { metricOf } from '../../store.js'
 import { fieldIn } from './fields.js'
 import { Filters } from './filters.js'
-import { filtersIn, viewIn, whereParam } from './view.js'
+import { filtersIn, isDistribution, viewIn, whereParam } from './view.js'
 import type { Filter, Metric, View } from './view.js'
 import {
   CONDITIONS,
@@ -32,7 +32,7 @@ import { shop } from '../../shop.js'
 export interface Watched {
   metric: string
   where?: Where
-  /** For a quantiles metric: the one to watch. */
+  /** For a distribution: the quantile to watch. */
   quantile?: number
   /** The monitor to edit. */
   saved?: api.CurrentMonitor
@@ -134,7 +134,7 @@ function Form({ view: { metric: info, where, worse }, quantile, saved, onSaved, 
   const monitor: Monitor = {
     metric,
     where: whereParam(where),
-    quantile: info.kind === 'quantiles' ? (quantile ?? 0.5) : saved?.quantile,
+    quantile: isDistribution(info) ? (quantile ?? 0.5) : saved?.quantile,
     when,
     limit: asLimit(limit),
     recovery_limit: asLimit(recovery),

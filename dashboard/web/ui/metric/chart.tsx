@@ -22,7 +22,7 @@ import type { Period } from './period.js'
 import { timeFileOf } from './timefile.js'
 import { judge } from './ranking.js'
 import { NONE_PAID, titleOf } from '../figures.js'
-import { QUANTILES, comparisonWord, formatOf, isAverage, whereParam } from './view.js'
+import { QUANTILES, comparisonWord, formatOf, isAverage, isDistribution, whereParam } from './view.js'
 import type { View } from './view.js'
 import { caveatsOf, eventsWord, remarksOf, spanWord } from './words.js'
 
@@ -87,7 +87,7 @@ function Total({ view, chart, ordersOf }: TotalProps) {
           {row.isUnpaid ? NONE_PAID : format(row.value)}
         </Behind>
       </b>
-      {view.metric.kind === 'quantiles' && <span>{QUANTILES[view.quantile as keyof typeof QUANTILES]}</span>}
+      {isDistribution(view.metric) && <span>{QUANTILES[view.quantile as keyof typeof QUANTILES]}</span>}
       {coverage && <span class="pill warn">{coverage}</span>}
       {ownTotals(chart.answer) && <span class="sm">{ownTotals(chart.answer)}</span>}
       <Versus view={view} row={row} when={when} href={earlier && !earlier.rough && ordersOf(earlier, view.where)} />

@@ -13,7 +13,7 @@ import { Filters } from './filters.js'
 import { comparisonOf, iso, onlyCurrency } from './load.js'
 import { overlaps } from './period.js'
 import type { Period } from './period.js'
-import { COMPARISONS, QUANTILES, comparisonWord, hasNormal, mayHaveMoney, whereParam } from './view.js'
+import { COMPARISONS, QUANTILES, comparisonWord, hasNormal, isDistribution, mayHaveMoney, whereParam } from './view.js'
 import type { Filter, View } from './view.js'
 import type { ComponentChildren } from 'preact'
 
@@ -113,7 +113,7 @@ export function Controls({ view, period, catalogue, children }: Props) {
         />
       )}
       {!overlaps(metric) && <Comparison view={view} period={period} />}
-      {metric.kind === 'quantiles' && (
+      {isDistribution(metric) && (
         <Pick
           label="Quantile"
           value={view.quantile}

@@ -15,7 +15,7 @@ import { shop } from '../../shop.js'
 import { coverOf, cutAt, hasStepAt, isMomentary, leadOf, overlaps, periodOf, shiftOf, windowOf } from './period.js'
 import type { Period } from './period.js'
 import type { Figure } from './ranking.js'
-import { FACT_WINDOWS, isAdditive, isAverage, isLive, mayHaveMoney, whereParam } from './view.js'
+import { FACT_WINDOWS, isAdditive, isAverage, isDistribution, isLive, mayHaveMoney, whereParam } from './view.js'
 import type { Currency, Filter, Metric, View } from './view.js'
 
 const TOP_ENTRIES = 100
@@ -115,7 +115,7 @@ function pathOf(view: View, { from, to, window = 'all', tz, by = [], normal }: R
     by: by.join(','),
     convert: mayHaveMoney(metric) && !onlyCurrency(view) && !by.includes('currency') ? true : '',
     normal: normal || '',
-    quantiles: metric.kind === 'quantiles' ? view.quantile : '',
+    quantiles: isDistribution(metric) ? view.quantile : '',
     top: metric.kind === 'top' ? (window === 'all' && !by.length ? TOP_ENTRIES : 1) : rows,
   }
   return `/v1/metrics/${metric.name}?` + query(params)

@@ -7,11 +7,19 @@ import { overlaps } from './period.js'
 import { byLabel } from './view.js'
 import type { Filter, View } from './view.js'
 
-/** Reports whether a metric counts events of orders. Sessions and logins, for example, have no orders to list. */
+/** Matches a definition with more than one test of a label, with a condition in its value, or with a computed label. */
+const EXPRESSION =
+  /^where:(?! *["']?\w+ +([=!]= *("[^"]*"|\S+)|in *[([][^\])]*[\])])["']? *$)|^value:.*\bif\b|^labels:.*[{=]/m
+
+/**
+ * Reports whether a metric's orders can be listed without the facts. Sessions and logins, for example, have no orders,
+ * and only the facts evaluate expressions.
+ */
 function countsOrders(definitions: api.Definition[], name: string): boolean {
   const d = definitions.find(d => d.name === name)
   if (!d) return false
-  if (d.on) return /^(order|payment|shipment|funnel)/.test(d.on) && !/^\s*session:/m.test(d.text)
+  if (d.on)
+    return /^(order|payment|shipment|funnel)/.test(d.on) && !/^\s*session:/m.test(d.text) && !EXPRESSION.test(d.text)
   const parts = [...d.text.matchAll(/\bmetric: *["']?(\w+)/g)].map(m => m[1])
   return parts.every(part => definitions.some(p => p.name === part && p.on) && countsOrders(definitions, part))
 }

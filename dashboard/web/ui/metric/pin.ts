@@ -6,7 +6,7 @@ import { shown, titleOf } from '../figures.js'
 import { isKnown } from '../has.js'
 import type { Has, Need } from '../has.js'
 import type { Catalogue } from './load.js'
-import { QUANTILES, fieldOf, filterWord, filtersIn, shownFilters } from './view.js'
+import { QUANTILES, fieldOf, filterWord, filtersIn, isDistribution, shownFilters } from './view.js'
 import type { Filter, Metric } from './view.js'
 
 /** A panel that needn't have a place or a size yet. */
@@ -28,7 +28,7 @@ export const showsFigure = ({ show }: Pin) => !LISTS[show]
 export function usualTitle({ show, metric = '', quantile = '0.5', by = [] }: Pin) {
   if (LISTS[show]) return show === 'orders' ? 'List of orders' : LISTS[show]
   if (show === 'table' && metric === 'product_sales' && by.join() === 'base_product') return 'Top products'
-  const isQuantile = (metricOf(metric) ?? figureOf(metric))?.kind === 'quantiles'
+  const isQuantile = isDistribution(metricOf(metric) ?? figureOf(metric))
   const name = isQuantile ? `${QUANTILES[quantile]} ${titleOf(metric).toLowerCase()}` : titleOf(metric)
   return show === 'table' && by.length ? `${name} by ${by.map(titleOf).join(' and ').toLowerCase()}` : name
 }
@@ -63,7 +63,7 @@ export function boardFigure({ metrics }: Catalogue): Metric {
 
 /**
  * Adds the page's filters to a panel's own, except those on fields that it lacks or filters by itself. `note` names
- * them. Unless the panel is about items, a category selects whole orders.
+ * them, and expressions, which boards don't take. Unless the panel is about items, a category selects whole orders.
  */
 export function combine(own: Filter[], shared: Filter[], fields: string[], hasItems = false) {
   const isOfOrders = !hasItems && fields.includes('main_category')

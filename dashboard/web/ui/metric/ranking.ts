@@ -1,6 +1,6 @@
 // Orders the rows of a breakdown, worst first. Pure.
 import type * as api from 'weir/api'
-import { isAverage } from './view.js'
+import { fieldsIn, isAverage } from './view.js'
 import type { Currency, View } from './view.js'
 
 /** A metric's value over a whole period, for one combination of labels. */
@@ -62,7 +62,7 @@ const SETTLED_MS = 90 * 86400e3
 
 /** Reports whether a figure counts refunds or disputes on the day of their order, and so can still rise. */
 export const isUnsettled = ({ where, to = Infinity }: View) =>
-  where.some(([label]) => /^(refunded|disputed)/.test(label)) && to > Date.now() - SETTLED_MS
+  where.flatMap(fieldsIn).some(field => /^(refunded|disputed)/.test(field)) && to > Date.now() - SETTLED_MS
 
 /** Judges a figure against its base. An average without one is judged against `overall`. */
 export function judge(view: View, figure: Figure, overall: number | null = null): Row {

@@ -1,11 +1,11 @@
 // What Explore shows of a metric, as its address says, and how that metric's values read.
 import type * as api from 'weir/api'
 import * as f from '../../format.js'
-import { RANGES, conditions, rangeOf, written } from '../../model.js'
+import { MAX_CONDITIONS, RANGES, conditions, namesIn, rangeOf, written } from '../../model.js'
 import { titleOf } from '../figures.js'
 import { nameOf } from '../names.js'
 
-/** A condition. Any operator but the colon is at the end of the label, as in total>=. */
+/** A condition. Any operator but the colon is at the end of the label, as in total>=. An expression has no label. */
 export type Filter = [label: string, value: string]
 
 /** A streaming metric, or a figure that only the facts answer. */
@@ -66,6 +66,18 @@ function worseOf({ name, unit }: api.MetricInfo, where: Filter[]) {
 export const fieldOf = ([label]: Filter) => label.replace(/[!<>=~]+$/, '')
 export const fieldsOf = (m: Metric) => [...new Set([...m.labels, ...(m.fields ?? [])])]
 
+export const isExpression = ([label]: Filter) => !label
+
+/** Returns the fields that a filter reads. */
+export const fieldsIn = (filter: Filter): string[] => (isExpression(filter) ? namesIn(filter[1]) : [fieldOf(filter)])
+
+/** Reports whether a filter reads some of the fields, and no others. */
+export const readsOnly = (filter: Filter, fields: string[] = []) =>
+  fieldsIn(filter).length > 0 && fieldsIn(filter).every(field => fields.includes(field))
+
+/** Reports whether the user chooses a metric's quantile. A minimum, a maximum or a percentile has its own. */
+export const isDistribution = (m?: { kind: string; quantile?: number }) => m?.kind === 'quantiles' && m.quantile == null
+
 /** Reports whether a streaming metric has all the labels that a question needs. */
 export const isLive = ({ metric, where }: Pick<View, 'metric' | 'where'>, by: string[] = []) =>
   !metric.factsOnly && [...where.map(([label]) => label), ...by].every(label => metric.labels.includes(label))
@@ -87,6 +99,9 @@ function usualBreakdown({ name, labels, factsOnly, table }: Metric, where: Filte
 /** Reports whether a metric's value is per event, such as a rate or a median, rather than a total. */
 export const isAverage = ({ metric }: Pick<View, 'metric'>) => metric.kind === 'ratio' || metric.kind === 'quantiles'
 
+/** Reports whether a kind of metric can have fractions that matter. Those of a count come from estimates. */
+export const hasDecimals = (kind = '') => ['sum', 'ratio', 'quantiles'].includes(kind)
+
 /** Reports whether the values of adjacent windows add up. */
 export const isAdditive = (m: api.MetricInfo) => ['count', 'sum', 'top'].includes(m.kind)
 
@@ -98,7 +113,8 @@ const WITHOUT_NORMAL = new RegExp(
 
 export const hasNormal = (view: Pick<View, 'metric' | 'where'>, by: string[] = []) =>
   ['count', 'sum', 'ratio'].includes(view.metric.kind) &&
-  (isLive(view, by) || (!!view.metric.normal && ![...view.where.map(fieldOf), ...by].some(f => WITHOUT_NORMAL.test(f))))
+  (isLive(view, by) ||
+    (!!view.metric.normal && ![...view.where.flatMap(fieldsIn), ...by].some(f => WITHOUT_NORMAL.test(f))))
 export const mayHaveMoney = (m: Metric) =>
   m.unit === 'money' || (m.kind === 'ratio' && (m.labels.includes('currency') || m.table === 'items'))
 
@@ -147,12 +163,13 @@ export function viewIn(metric: Metric, params: URLSearchParams, uniform: string[
 }
 
 /** Parses the values of the parameter `where`. */
-export const filtersIn = (where: string[]) => conditions(where.join(',')) as Filter[]
+export const filtersIn = (where: string[]) => where.flatMap(conditions).slice(0, MAX_CONDITIONS) as Filter[]
 
 /** Reads a view from a page's address. It sets aside the filters of other pages that the figure lacks. */
 export function pageView(metric: Metric, params: URLSearchParams, uniform?: string[]): View {
   const all = filtersIn(params.getAll('where'))
-  const ignored = all.filter(one => !fieldsOf(metric).includes(fieldOf(one)))
+  // Only the facts answer expressions.
+  const ignored = all.filter(one => !readsOnly(one, isExpression(one) ? metric.fields : fieldsOf(metric)))
   const own = new URLSearchParams(params)
   own.set('where', written(all.filter(one => !ignored.includes(one))))
   return { ...viewIn(metric, own, uniform), ignored }
@@ -180,7 +197,7 @@ export const pinOf = ({ metric, where, quantile, worse }: View) =>
   ({
     metric: metric.name,
     where: whereParam(where),
-    ...(metric.kind === 'quantiles' && { quantile }),
+    ...(isDistribution(metric) && { quantile }),
     ...(worse !== worseOf(metric, where) && { worse }),
   }) as Pick<api.BoardPanel, 'metric' | 'where' | 'quantile' | 'worse'>
 
@@ -199,6 +216,7 @@ export const OPERATORS: Record<string, string> = {
 }
 
 export function filterWord(filter: Filter) {
+  if (isExpression(filter)) return filter[1]
   const operator = filter[0].slice(fieldOf(filter).length)
   const [title, value] = [titleOf(fieldOf(filter)), filter[1]]
   if (/^(true|false)$/.test(value)) return `${title}: ${(value === 'true') === !operator ? 'Yes' : 'No'}`
@@ -220,12 +238,16 @@ export interface Currency {
  * Returns a function that writes a metric's values. With `top`, it writes a tick of an axis that ends there. If the
  * `largest` amount of a table drops its cents, all do, so that their digits line up. An estimate gets the sign ≈.
  */
-export function formatOf({ unit }: { unit: string }, of: Currency & { isEstimate?: boolean }, largest = 0) {
+export function formatOf(
+  { unit, kind }: { unit: string; kind?: string },
+  of: Currency & { isEstimate?: boolean },
+  largest = 0,
+) {
   const { currency, exponent } = of
   const write = (value: number, top?: number): string => {
     if (unit === 'seconds') return f.durationText(value)
     if (unit === 'ratio') return f.percentText(value, top != null && top >= 0.1 ? 0 : 1)
-    if (unit !== 'money') return f.number(value, Math.abs(value) < 10 ? 1 : 0)
+    if (unit !== 'money') return hasDecimals(kind) ? f.decimal(value) : f.number(value, Math.abs(value) < 10 ? 1 : 0)
     if (top != null) return f.moneyAxis(value, currency, exponent, top)
     return f.figureMoney({ amount: BigInt(Math.round(value)).toString(), currency, exponent }, largest)
   }

@@ -14,19 +14,26 @@ import { catalogue } from '../../../store.js'
 import { Snippet } from '../../../ui/calls.js'
 import { reasonOf } from '../../../ui/form.js'
 import { FIRST, changed, draftOf, nameFor } from './draft.js'
-import type { Choices } from './draft.js'
-import { Fields } from './fields.js'
+import type { Choices, Language } from './draft.js'
+import { EXPLAINED, Fields } from './fields.js'
+import type { Problem } from './fields.js'
+import { partOf } from './metrictext.js'
 import { Windows } from './windows.js'
 import { DEFINITIONS, FORM_YAML, pageOf, windowWord } from './words.js'
 
 const PREVIEW_AFTER_MS = 300
-const PLACE = 'metric/form'
+const PLACE = 'metric/choices'
 
 interface Previewed {
   /** The draft, as JSON. */
   of?: string
   preview?: api.MetricPreview
-  problem?: string
+  problem?: Problem
+}
+
+function problemOf(error: Parameters<typeof reasonOf>[0]): Problem {
+  const location = error.problem?.errors?.[0]?.location
+  return { text: reasonOf(error), field: EXPLAINED.find(field => location === 'body.' + field) }
 }
 
 /** Previews a draft shortly after its last change. The last preview stays until the next has arrived. */
@@ -39,7 +46,7 @@ function usePreview(draft: api.MetricDraft) {
     const timer = setTimeout(async () => {
       const outcome = await ask(DEFINITIONS + '/preview', { method: 'POST', body: draft, signal: stop.signal }).then(
         ({ body }) => ({ preview: body }),
-        error => ({ problem: reasonOf(error) }),
+        error => ({ problem: problemOf(error) }),
       )
       if (!stop.signal.aborted) setState({ of: key, ...outcome })
     }, PREVIEW_AFTER_MS)
@@ -70,9 +77,12 @@ function Preview({ preview, problem, isPending, retry }: ReturnType<typeof usePr
           {preview?.warnings.map(text => (
             <p class="warn sm">{text}</p>
           ))}
+          {preview && partOf(preview.yaml, 'each') === 'item' && (
+            <p class="muted sm">This counts each line of an order, because it uses a field of lines.</p>
+          )}
           {problem && (
-            <State icon="warn" title="Can’t preview this" height={240} action={again}>
-              {problem}
+            <State icon="warn" title="Can’t preview this" height={240} action={!problem.field && again}>
+              {problem.field ? 'The form shows what to fix.' : problem.text}
             </State>
           )}
         </div>
@@ -82,7 +92,7 @@ function Preview({ preview, problem, isPending, retry }: ReturnType<typeof usePr
   )
 }
 
-function Form({ sources }: { sources: api.MetricSource[] }) {
+function Form({ language }: { language: Language }) {
   const [choices, setChoices] = useState<Choices>(() => keptDraft(PLACE) ?? FIRST)
   const [problem, setProblem] = useState('')
   const [isSaving, setSaving] = useState(false)
@@ -92,7 +102,7 @@ function Form({ sources }: { sources: api.MetricSource[] }) {
   const draft = draftOf(choices, name)
   const previewed = usePreview(draft)
   function change(change: Partial<Choices>) {
-    const next = changed(choices, change, sources)
+    const next = changed(choices, change, language)
     setChoices(next)
     keepDraft(PLACE, next)
     setProblem('')
@@ -122,7 +132,7 @@ function Form({ sources }: { sources: api.MetricSource[] }) {
   return (
     <div class="grid windows-parts">
       <form class="panel c5 pad col form windows-form" aria-label="New metric" onSubmit={save}>
-        <Fields {...{ choices, sources, name, change }} />
+        <Fields {...{ choices, language, name, change }} problem={previewed.problem} />
         {problem && (
           <p class="bad sm" role="alert">
             {problem}
@@ -170,7 +180,7 @@ export function Builder() {
       </div>
       {hasRole('analyst') ? (
         <Asked of={sources} height={400}>
-          {sources.data && <Form sources={sources.data.sources} />}
+          {sources.data && <Form language={sources.data} />}
         </Asked>
       ) : (
         <section class="panel pad">

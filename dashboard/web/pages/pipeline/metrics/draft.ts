@@ -1,15 +1,22 @@
 // The form's choices, and the metric that they describe. Pure.
 import type * as api from 'weir/api'
+import type { Term } from '../../../ui/completion.js'
 import { secondsOf } from './words.js'
+
+export interface ComputedLabel {
+  name: string
+  expression: string
+}
 
 export interface Choices {
   on: string
-  /** The filter. It applies once it has a field and a value. */
-  field: string
-  operator: string
-  values: string
-  value: string
+  where: string
+  /** A key of AGGREGATES. */
+  aggregate: string
+  /** The expression that it aggregates, or the condition of a share. */
+  argument: string
   labels: string[]
+  computed: ComputedLabel[]
   length: string
   /** Empty for tumbling windows. */
   step: string
@@ -19,11 +26,11 @@ export interface Choices {
 
 export const FIRST: Choices = {
   on: 'order.created',
-  field: '',
-  operator: '==',
-  values: '',
-  value: 'count',
+  where: '',
+  aggregate: 'count',
+  argument: '',
   labels: [],
+  computed: [],
   length: '5m',
   step: '',
   name: null,
@@ -47,61 +54,88 @@ export const usualStep = (length: string) =>
     .filter(step => secondsOf(length) / secondsOf(step) >= 5)
     .at(-1) ?? stepsOf(length)[0]
 
-/** What can be computed, for which events, and what a name calls it. */
-const VALUES: [value: string, word: string, events: RegExp, noun: string][] = [
-  ['count', 'Count', /./, ''],
-  ['sum(total)', 'Sum of order totals', /^order\./, 'total'],
-  ['sum(amount)', 'Sum of amounts', /^payment\.(?!unanswered)/, 'amount'],
-  ['sum(quantity)', 'Number of items', /^order\./, 'items'],
-  ['sum(price*quantity)', 'Value of items', /^order\./, 'item_value'],
-  ['distinct(customer)', 'Different customers', /^(order|shipment|account|payment\.(?!unanswered))/, 'customers'],
-  ['quantiles(seconds since created)', 'Time since the order', /^(shipment|payment\.(?!unanswered))/, 'time'],
-]
-
-export const valuesOf = (on: string) => VALUES.filter(one => one[2].test(on)).map(([value, word]) => [value, word])
-
-/** Returns the fields that the chosen events can be filtered and split by. */
-export function fieldsOf({ on, value }: Choices, sources: api.MetricSource[]) {
-  const own = sources.filter(source => source.on === on)
-  return (own.find(source => !!source.each === value.endsWith('quantity)')) ?? own[0])?.labels ?? []
+export const AGGREGATES = {
+  count: 'Count',
+  sum: 'Sum of',
+  avg: 'Average of',
+  min: 'Minimum of',
+  max: 'Maximum of',
+  p90: '90th percentile of',
+  p95: '95th percentile of',
+  p99: '99th percentile of',
+  quantiles: 'Median and other percentiles of',
+  distinct: 'Different values of',
+  share: 'Share for which',
 }
 
-/** Applies a change, and drops the choices that no longer fit. */
-export function changed(before: Choices, change: Partial<Choices>, sources: api.MetricSource[]): Choices {
+/** The response of /v1/metric-sources. */
+export interface Language {
+  sources: api.MetricSource[]
+  terms: api.MetricTerm[]
+}
+
+/** Returns the labels and terms of some events. Those of order lines are included: the server then counts each line. */
+export function vocabularyOf(on: string, { sources, terms }: Language) {
+  const own = sources.filter(source => source.on === on && source.each !== 'seller')
+  const fields = [...new Set(own.flatMap(source => source.fields))].map(i => terms[i])
+  const others = terms.filter(term => term.kind === 'function' || term.kind === 'operator')
+  return {
+    labels: [...new Set(own.flatMap(source => source.labels))],
+    terms: [...fields, ...others].map(({ help, ...term }): Term => ({ ...term, meaning: help })),
+  }
+}
+
+export type Vocabulary = ReturnType<typeof vocabularyOf>
+
+/** Returns the argument that an aggregate starts with, so that the usual metrics need no typing. */
+function usualArgument({ on, aggregate }: Choices) {
+  if (aggregate === 'count' || aggregate === 'share') return ''
+  if (aggregate === 'distinct') return 'customer'
+  if (on.startsWith('order')) return 'total'
+  if (on.startsWith('payment')) return 'amount'
+  return on.startsWith('shipment') && aggregate !== 'sum' ? 'order_age' : 'quantity'
+}
+
+/** Applies a change, and drops the choices that no longer fit. What the user has typed stays. */
+export function changed(before: Choices, change: Partial<Choices>, language: Language): Choices {
   const c = { ...before, ...change }
-  if (!valuesOf(c.on).some(([value]) => value === c.value)) c.value = 'count'
-  const fields = fieldsOf(c, sources)
-  c.labels = c.labels.filter(label => fields.includes(label))
-  if (!fields.includes(c.field) || c.field !== before.field) c.values = ''
-  if (!fields.includes(c.field)) c.field = ''
+  if (!('argument' in change) && before.argument === usualArgument(before)) c.argument = usualArgument(c)
+  const { labels } = vocabularyOf(c.on, language)
+  c.labels = c.labels.filter(label => labels.includes(label))
   if (c.step && !stepsOf(c.length).includes(c.step)) c.step = usualStep(c.length)
   return c
 }
 
-function whereOf({ field, operator, values }: Choices) {
-  if (!field || !values.trim()) return ''
-  const quoted = (value: string) => (/^[\w.-]+$/.test(value) ? value : `"${value}"`)
-  if (operator !== 'in') return `${field} ${operator} ${quoted(values.trim())}`
-  const list = values.split(',').map(value => value.trim())
-  return `${field} in (${list.filter(Boolean).map(quoted).join(', ')})`
+/** Returns the stem, with a number if it is taken. */
+export function freeName(stem: string, taken: string[]) {
+  let name = stem
+  for (let n = 2; taken.includes(name); n++) name = `${stem}_${n}`
+  return name
 }
+
+const filledIn = (computed: ComputedLabel[]) => computed.filter(label => label.expression.trim())
 
 const NOUNS: Record<string, string> = { 'order.created': 'orders', 'payment.failed': 'declines' }
 
-/** Suggests a name that isn't taken, such as declines_by_bin. */
-export function nameFor({ on, value, labels, length }: Choices, taken: string[]) {
-  const words = [NOUNS[on] ?? on.replace('.', '_'), VALUES.find(one => one[0] === value)![3]]
-  const stem = [...words, ...(labels.length ? ['by', ...labels] : ['per', length])].filter(Boolean).join('_')
-  let name = stem.slice(0, 60)
-  for (let n = 2; taken.includes(name); n++) name = `${stem.slice(0, 60)}_${n}`
-  return name
+/** Suggests a name that isn't taken, such as declines_by_bin or orders_avg_total_per_5m. */
+export function nameFor({ on, aggregate, argument, labels, computed, length }: Choices, taken: string[]) {
+  const field = /^[a-z_.]+$/.test(argument.trim()) ? argument.trim() : ''
+  const value = aggregate === 'count' ? [] : [aggregate === 'sum' && field ? '' : aggregate, field]
+  const by = [...labels, ...filledIn(computed).map(label => label.name)]
+  const words = [NOUNS[on] ?? on, ...value, ...(by.length ? ['by', ...by] : ['per', length])]
+  return freeName(words.filter(Boolean).join('_').replaceAll('.', '_').slice(0, 60), taken)
+}
+
+function valueOf({ aggregate, argument }: Choices) {
+  if (aggregate === 'count') return aggregate
+  return aggregate === 'share' ? `count(if ${argument.trim()}) / count` : `${aggregate}(${argument.trim()})`
 }
 
 export const draftOf = (c: Choices, name: string): api.MetricDraft => ({
   name,
   on: c.on,
-  where: whereOf(c),
-  value: c.value,
-  labels: c.labels,
+  where: c.where.trim(),
+  value: valueOf(c),
+  labels: [...c.labels, ...filledIn(c.computed).map(label => `${label.name}=${label.expression.trim()}`)],
   window: c.step ? `${c.length}:${c.step}` : c.length,
 })

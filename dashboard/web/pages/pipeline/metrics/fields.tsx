@@ -1,15 +1,30 @@
 // The fields of the form for a new metric.
-import type * as api from 'weir/api'
 import { Fragment, h } from '../../../html.js'
-import { LENGTHS, MAX_LABELS, fieldsOf, stepsOf, usualStep, valuesOf } from './draft.js'
-import type { Choices } from './draft.js'
+import { Icon } from '../../../icons.js'
+import type { Term } from '../../../ui/completion.js'
+import { AGGREGATES, LENGTHS, MAX_LABELS, freeName, stepsOf, usualStep, vocabularyOf } from './draft.js'
+import type { Choices, ComputedLabel, Language, Vocabulary } from './draft.js'
+import { Expression } from './expression.js'
 import { labelWord, sourceWord, spanWord } from './words.js'
+
+/** Why the server refuses a draft. */
+export interface Problem {
+  text: string
+  /** The draft's field that is wrong, if the form shows the text there. */
+  field?: string
+}
+
+/** The fields of a draft that show their own problems. */
+export const EXPLAINED = ['where', 'value', 'labels']
 
 interface Props {
   choices: Choices
-  sources: api.MetricSource[]
+  language: Language
+  problem?: Problem
   change: (change: Partial<Choices>) => void
 }
+
+type PartProps = Props & { vocabulary: Vocabulary }
 
 interface SelectProps {
   label: string
@@ -33,8 +48,8 @@ const GROUPS: [string, RegExp][] = [
   ['Others', /^(?!order|funnel|payment|shipment)/],
 ]
 
-function Events({ choices, sources, change }: Props) {
-  const all = [...new Set(sources.map(source => source.on))]
+function Events({ choices, language, change }: Props) {
+  const all = [...new Set(language.sources.map(source => source.on))]
   return (
     <label>
       Events
@@ -54,67 +69,142 @@ function Events({ choices, sources, change }: Props) {
   )
 }
 
-const OPERATORS = [
-  ['==', 'is'],
-  ['!=', 'is not'],
-  ['in', 'is one of'],
-]
+const problemIdOf = (field: string, problem?: Problem) => (problem?.field === field ? 'problem-' + field : undefined)
 
-function Filter({ choices, sources, change }: Props) {
-  const fields = [['', 'No filter'], ...fieldsOf(choices, sources).map(field => [field, labelWord(field)])]
-  const example = /country$/.test(choices.field) ? ['DE', 'FR'] : ['a value', 'another']
+const Mistake = ({ field, problem }: { field: string; problem?: Problem }) => (
+  <p id={'problem-' + field} class="warn sm windows-mistake" role="status">
+    {problem?.field === field && problem.text}
+  </p>
+)
+
+const asName = (text: string) => text.toLowerCase().replace(/[^a-z0-9_]/g, '_')
+const isNumber = ({ kind, type = '' }: Term) => kind === 'field' && /number|money|duration/.test(type)
+const isCondition = ({ kind, type }: Term) => kind === 'field' && type === 'condition'
+
+function Filter({ choices, vocabulary: { labels, terms }, problem, change }: PartProps) {
   return (
     <fieldset>
-      <legend>Filter</legend>
-      <div class="windows-row">
-        <Select label="Filter by" value={choices.field} options={fields} onPick={field => change({ field })} />
-        {choices.field && (
-          <>
-            <Select
-              label="Comparison"
-              value={choices.operator}
-              options={OPERATORS}
-              onPick={operator => change({ operator })}
-            />
-            <input
-              class="field"
-              aria-label="Filter value"
-              required
-              pattern=".*\S.*"
-              maxLength={1000}
-              placeholder={choices.operator === 'in' ? example.join(', ') : example[0]}
-              value={choices.values}
-              onInput={e => change({ values: e.currentTarget.value })}
-            />
-          </>
-        )}
-      </div>
+      <legend>Filter (optional)</legend>
+      <Expression
+        label="Filter"
+        placeholder='total > 100 and country == "DE"'
+        value={choices.where}
+        onInput={where => change({ where })}
+        terms={terms}
+        isUsual={term => labels.includes(term.name)}
+        problemId={problemIdOf('where', problem)}
+      />
+      <Mistake field="where" problem={problem} />
     </fieldset>
   )
 }
 
-function Labels({ choices, sources, change }: Props) {
-  const { labels, on } = choices
-  const hasBIN = fieldsOf(choices, sources).includes('bin')
+function Value({ choices: { aggregate, argument }, vocabulary: { labels, terms }, problem, change }: PartProps) {
+  const { isUsual, placeholder } = {
+    share: { isUsual: isCondition, placeholder: 'known(coupon)' },
+    distinct: { isUsual: (term: Term) => labels.includes(term.name), placeholder: 'customer' },
+  }[aggregate] ?? { isUsual: isNumber, placeholder: 'delivered_at - paid_at' }
+  return (
+    <fieldset>
+      <legend>Value</legend>
+      <div class="windows-row windows-value">
+        <Select
+          label="Value"
+          value={aggregate}
+          options={Object.entries(AGGREGATES)}
+          onPick={aggregate => change({ aggregate })}
+        />
+        {aggregate !== 'count' && (
+          <Expression
+            label="Expression of the value"
+            required
+            value={argument}
+            onInput={argument => change({ argument })}
+            problemId={problemIdOf('value', problem)}
+            {...{ terms, isUsual, placeholder }}
+          />
+        )}
+      </div>
+      <Mistake field="value" problem={problem} />
+    </fieldset>
+  )
+}
+
+function Computed({ choices: { computed }, vocabulary, problem, change, index }: PartProps & { index: number }) {
+  const { name, expression } = computed[index]
+  const edit = (part: Partial<ComputedLabel>) =>
+    change({ computed: computed.map((label, i) => (i === index ? { ...label, ...part } : label)) })
+  const title = `computed label ${index + 1}`
+  return (
+    <div class="windows-computed">
+      <input
+        class="field mono"
+        aria-label={'Name of ' + title}
+        required
+        maxLength={64}
+        autocapitalize="off"
+        spellcheck={false}
+        value={name}
+        onInput={e => edit({ name: asName(e.currentTarget.value) })}
+      />
+      =
+      <Expression
+        label={'Expression of ' + title}
+        placeholder="total > 100"
+        required
+        value={expression}
+        onInput={expression => edit({ expression })}
+        terms={vocabulary.terms}
+        isUsual={isCondition}
+        problemId={problemIdOf('labels', problem)}
+      />
+      <button
+        type="button"
+        class="btn s sq ghost"
+        aria-label={'Remove ' + title}
+        onClick={() => change({ computed: computed.filter((_, i) => i !== index) })}
+      >
+        <Icon name="x" size="12" />
+      </button>
+    </div>
+  )
+}
+
+function Labels(props: PartProps) {
+  const { choices, vocabulary, problem, change } = props
+  const { labels, computed, on } = choices
+  const isFull = labels.length + computed.length >= MAX_LABELS
   const flip = (label: string) => (labels.includes(label) ? labels.filter(l => l !== label) : [...labels, label])
+  function addComputed() {
+    const taken = computed.map(label => label.name)
+    change({ computed: [...computed, { name: freeName('group', taken), expression: '' }] })
+  }
   return (
     <fieldset>
       <legend>Split by</legend>
       <div class="chips wrap">
-        {fieldsOf(choices, sources).map(label => (
+        {vocabulary.labels.map(label => (
           <button
             key={label}
             type="button"
             class={'chip pick-c' + (labels.includes(label) ? ' on' : '')}
             aria-pressed={labels.includes(label)}
-            disabled={labels.length >= MAX_LABELS && !labels.includes(label)}
+            disabled={isFull && !labels.includes(label)}
             onClick={() => change({ labels: flip(label) })}
           >
             {labelWord(label)}
           </button>
         ))}
+        <button type="button" class="chip add" disabled={isFull} onClick={addComputed}>
+          <Icon name="plus" size="12" />
+          Computed label
+        </button>
       </div>
-      {!hasBIN && on.startsWith('order') && (
+      {computed.map((_, index) => (
+        <Computed {...props} index={index} />
+      ))}
+      <Mistake field="labels" problem={problem} />
+      {!vocabulary.labels.includes('bin') && on.startsWith('order') && (
         <p class="muted sm">Payments also have BIN, card brand and decline code.</p>
       )}
     </fieldset>
@@ -153,21 +243,14 @@ function Window({ choices: { length, step }, change }: Props) {
 }
 
 export function Fields({ name, ...props }: Props & { name: string }) {
-  const { choices, change } = props
+  const { choices, language, change } = props
+  const parts = { ...props, vocabulary: vocabularyOf(choices.on, language) }
   return (
     <>
       <Events {...props} />
-      <Filter {...props} />
-      <label>
-        Value
-        <Select
-          label="Value"
-          value={choices.value}
-          options={valuesOf(choices.on)}
-          onPick={value => change({ value })}
-        />
-      </label>
-      <Labels {...props} />
+      <Filter {...parts} />
+      <Value {...parts} />
+      <Labels {...parts} />
       <Window {...props} />
       <label>
         Name
@@ -178,7 +261,7 @@ export function Fields({ name, ...props }: Props & { name: string }) {
           autocapitalize="off"
           spellcheck={false}
           value={name}
-          onInput={e => change({ name: e.currentTarget.value.toLowerCase().replace(/[^a-z0-9_]/g, '_') })}
+          onInput={e => change({ name: asName(e.currentTarget.value) })}
         />
       </label>
     </>

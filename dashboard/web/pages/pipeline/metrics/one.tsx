@@ -116,7 +116,7 @@ export function One({ name }: { name: string }) {
           </Text>
           {call && (
             <Panel id="p-calls" title="Query or subscribe" span={5}>
-              <Calls path={call} figure={m!} />
+              <Calls path={call} figure={{ ...m!, derived: !m!.on }} />
             </Panel>
           )}
           {!d.fresh && (
@@ -127,7 +127,9 @@ export function One({ name }: { name: string }) {
           {isCounted && <Outputs m={m} />}
         </div>
       </Asked>
-      {showsCalls && call && <CallsDialog path={call} figure={m!} onClose={() => showCalls(false)} />}
+      {showsCalls && call && (
+        <CallsDialog path={call} figure={{ ...m!, derived: !m!.on }} onClose={() => showCalls(false)} />
+      )}
       {removing && <Remove d={d} onClose={() => ask(false)} />}
       <Apply d={d} />
     </>
@@ -144,9 +146,8 @@ function Split({ d }: { d: Edited }) {
   )
   if (!source || !chosen) return null
   // Money must be split by currency, so don't offer to remove that label.
-  const isMoney = /^sum\((total|base_total|amount|price ?\* ?quantity|\(price-cost\)\*quantity)\)$/.test(
-    partOf(d.text, 'value'),
-  )
+  const saved = d.now as api.Definition | null
+  const isMoney = saved?.unit === 'money' && partOf(saved.text, 'value') === partOf(d.text, 'value')
   const choices = source.labels.filter(l => !isMoney || l !== 'currency' || !chosen.includes(l))
   const flip = (label: string) => (chosen.includes(label) ? chosen.filter(l => l !== label) : [...chosen, label])
   return (

@@ -50,9 +50,10 @@ function startsOf({ series, window, meta }: api.Answer, keptSeconds: number) {
 function rowsOf(answer: api.Answer, labels: string[], starts: number[]) {
   const empty = /count|sum|distinct/.test(answer.kind) ? 0 : null
   const rows = answer.series.map(series => {
-    const byStart = new Map(series.points.map(p => [Date.parse(p.start), p.quantiles?.['0.5'] ?? p.value]))
+    const byStart = new Map(series.points.map(p => [Date.parse(p.start), p.value]))
     const values = starts.map(start => (byStart.get(start) == null ? empty : Number(byStart.get(start))))
     const { currency = '' } = series.labels
+    const known = values.filter(value => value != null)
     const isEstimate = series.points.some(p => p.estimate)
     return {
       names: labels.map(label => nameOf(label, series.labels[label] ?? '')),
@@ -61,7 +62,7 @@ function rowsOf(answer: api.Answer, labels: string[], starts: number[]) {
       format: formatOf(answer, { currency, exponent: series.exponent ?? 2, isEstimate }),
       values,
       now: values.at(-1)!,
-      highest: Math.max(...values.map(value => value ?? 0)),
+      highest: known.length ? Math.max(...known) : null,
       events: series.points.reduce((sum, p) => sum + p.count, 0),
     }
   })
@@ -97,7 +98,9 @@ export function Windows({ answer, labels, keptSeconds = Infinity }: Props) {
     lines: labels.length ? lines.map(line => line.values[i]) : undefined,
   }))
   const ranked = [...rows].sort((a, b) => (b.now ?? 0) - (a.now ?? 0))
-  const median = answer.kind === 'quantiles' ? 'Median since' : 'Since'
+  // A minimum, a maximum or a percentile has only its own quantile.
+  const isMedian = answer.series.some(s => s.points.some(p => Object.keys(p.quantiles ?? {}).length > 1))
+  const since = isMedian ? 'Median since' : 'Since'
   return (
     <>
       <BandChart
@@ -108,7 +111,7 @@ export function Windows({ answer, labels, keptSeconds = Infinity }: Props) {
         label="The value of each window"
       />
       <div class="windows-rows">
-        <Listing titles={[...labels.map(labelWord), `${median} ${f.stamp(starts.at(-1)!, 0)}`, 'Highest']}>
+        <Listing titles={[...labels.map(labelWord), `${since} ${f.stamp(starts.at(-1)!, 0)}`, 'Highest']}>
           {ranked.slice(0, showsAll ? undefined : FIRST_ROWS).map(row => (
             <tr key={row.key}>
               {row.names.map((name, i) => (
