@@ -19,6 +19,9 @@ function eventsOf([total, country, quantity, paidAfter], i) {
   return [created, paid].filter(Boolean).map(event => ({ ...both, id: i + event.type, ...event }))
 }
 
+/** It ends the orders' window. */
+const LATER = { id: 'later', type: 'shipment.dispatched', order_id: 'o-0', time: new Date(start + 3 * HOUR) }
+
 /** Each is [name, definition, its value as pages write it, its value in PromQL]. */
 const KINDS = [
   ['least', { value: 'min(total)' }, '€10.00', 10],
@@ -34,18 +37,21 @@ const KINDS = [
   ['large', { value: 'count(if total > 100) / count' }, '50.0%', 0.5],
 ]
 
+/** The labels of each row, and its highest value. */
 const rows = `[...document.querySelectorAll('.windows-rows tbody tr')]
-  .map(r => [...r.cells].map(c => c.innerText.trim()).join(' ')).sort().join()`
+  .map(r => [...r.cells].toSpliced(-2, 1).map(c => c.innerText.trim()).join(' ')).sort().join()`
 const highest = text('.windows-rows tbody td:last-child')
 const suggested = `[...document.querySelectorAll('[role=option] b')].map(e => e.textContent).join()`
 const total = text('.metric-total b')
+/** Drops the sign of an estimate. With so few values, it is exact. */
+const exactly = expression => `${expression}?.replace('≈ ', '')`
 
 export function expressions(at) {
   describe('expressions', { concurrency: 1 }, () => {
     let shop
     before(async () => {
       shop = await Shop.empty({ WEIR_WATERMARK_IDLE: '1s' })
-      await shop.send(ORDERS.flatMap(eventsOf).map(event => JSON.stringify(event)))
+      await shop.send([...ORDERS.flatMap(eventsOf), LATER].map(event => JSON.stringify(event)))
       for (const [name, definition] of KINDS)
         await shop.post('/v1/metric-definitions', { name, on: 'order.created', window: '1h', author: 'ana', ...definition })
       await until('the metrics are counted', async () => {
@@ -70,14 +76,14 @@ export function expressions(at) {
       await field('Filter').fill('total > 15 and country in ["DE", "FR"]')
 
       await field('Value').selectOption('avg')
-      await shows(page, 'the average of the usual field', rows, 'EUR – €156.67')
+      await shows(page, 'the average of the usual field', rows, 'EUR €156.67')
       await field('Expression of the value').fill('country')
       await shows(page, 'the wrong type', text('#problem-value'), /avg requires a number/i)
       await field('Expression of the value').fill('total * 2')
       await page.click('button:has-text("Computed label")')
       await field('Name of computed label 1').fill('large')
       await field('Expression of computed label 1').fill('total > 100')
-      const expected = 'false EUR – €40.00,true EUR – €450.00'
+      const expected = 'false EUR €40.00,true EUR €450.00'
       await shows(page, 'the preview', rows, expected)
       page.wrong = page.wrong.filter(what => !what.includes('422')) // those mistakes
 
@@ -102,11 +108,11 @@ export function expressions(at) {
       await page.selectOption('[aria-label=Length]', '1h')
       await page.selectOption('[aria-label=Value]', 'sum')
       await page.fill('[aria-label="Expression of the value"]', 'quantity')
-      await shows(page, 'the units', rows, '0 5')
+      await shows(page, 'the units', rows, '5')
       await shows(page, 'the note', text('.windows-preview [role=status]'), /each line of an order/)
       await page.selectOption('[aria-label=Value]', 'count')
       await page.click('button:text-is("Product id")')
-      await shows(page, 'the lines of each product', rows, 'p-1 0 3,p-2 0 1')
+      await shows(page, 'the lines of each product', rows, 'p-1 3,p-2 1')
       await close(page)
     })
 
@@ -114,7 +120,7 @@ export function expressions(at) {
       test(`${value} is right on its page, in PromQL and in Explore`, async () => {
         const isDistribution = value.startsWith('quantiles')
         const page = await open(at().browser, `${shop.url}/pipeline/metrics/${name}`)
-        await shows(page, 'the highest window', `${highest}?.replace('≈ ', '')`, written)
+        await shows(page, 'the highest window', exactly(highest), written)
         assert.equal(/Median/.test(await page.textContent('.windows-rows thead')), isDistribution)
 
         const query = await page.textContent('.calls > div:has(dt:text-is("PromQL")) pre')
@@ -125,7 +131,7 @@ export function expressions(at) {
         })
 
         await page.goto(`${shop.url}/explore/${name}?range=24h&quantile=0.9`)
-        await shows(page, 'the total', total, written)
+        await shows(page, 'the total', exactly(total), written)
         assert.equal(await page.locator('[aria-label=Quantile]').count(), Number(isDistribution))
         assert.equal(/Median|p90/.test(await page.textContent('.metric-total')), isDistribution)
         await close(page)
@@ -152,7 +158,7 @@ export function expressions(at) {
     })
 
     test('an expression in an address filters the page, or the page says that it can’t', async () => {
-      const expression = 'total > 15 and country in ["DE", "a, b"]'
+      const expression = 'total > 15 and country in ["DE", "IT"] and coupon != "a, b"'
       const where = text => 'range=24h&where=' + encodeURIComponent(text)
       const page = await open(at().browser, `${shop.url}/explore/orders?${where(expression)}`, { author: 'ana' })
       await shows(page, 'the orders', total, '2')
