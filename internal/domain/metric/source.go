@@ -77,6 +77,10 @@ func (s source) label(name string) (*field.Field, error) {
 	if f := s.field(name); isLabel(f) {
 		return f, nil
 	}
+	if advice := s.advice(name); strings.HasSuffix(advice, EachItemAdvice) {
+		return nil, fmt.Errorf("%q is not available on %s%s", name, s, advice)
+	}
+
 	names := s.labels()
 	return nil, fmt.Errorf("%q is not available on %s; choose from %s, or declare a custom field in attributes%s",
 		name, s, strings.Join(names, ", "), spelling.Suggest(name, names))

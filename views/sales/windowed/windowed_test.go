@@ -41,6 +41,16 @@ func TestSumsOfItemsGetWhatTheyRequire(t *testing.T) {
 	}
 }
 
+func TestALabelOfLinesImpliesEachItem(t *testing.T) {
+	d, _, err := compile(MetricDraft{Name: "m", On: "order.created", Labels: []string{"product_id"}, Window: "1h"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := d.Metrics[0]; got.Each != "item" {
+		t.Error(got.Text)
+	}
+}
+
 func TestMistakesNameTheirField(t *testing.T) {
 	for want, d := range map[string]MetricDraft{
 		"window: use a tumbling":          {On: "order.created", Window: "sliding-5m:10s"},
