@@ -52,8 +52,8 @@ export function expressions(at) {
     before(async () => {
       shop = await Shop.empty({ WEIR_WATERMARK_IDLE: '1s' })
       await shop.send([...ORDERS.flatMap(eventsOf), LATER].map(event => JSON.stringify(event)))
-      for (const [name, definition] of KINDS)
-        await shop.post('/v1/metric-definitions', { name, on: 'order.created', window: '1h', author: 'ana', ...definition })
+      const usual = { on: 'order.created', window: '1h', author: 'ana' }
+      for (const [name, own] of KINDS) await shop.post('/v1/metric-definitions', { name, ...usual, ...own })
       await until('the metrics are counted', async () => {
         const { metrics } = await shop.get('/v1/metric-definitions')
         return KINDS.every(([name]) => metrics.some(m => m.name === name && m.windows.length && !m.filling))
