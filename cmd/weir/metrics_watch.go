@@ -100,6 +100,9 @@ func windowCells(row query.Row, unit string) []string {
 		value, _ := roughIf(row.Estimate, gridCell(v, unit, row.Exponent)).(gridValue)
 		return cmp.Or(value.readable, "-")
 	}
+	if isExtreme(row.Quantiles) {
+		row.Quantiles = nil
+	}
 	for _, q := range sortedNames(row.Quantiles) {
 		cells = append(cells, "q"+q+"="+format(row.Quantiles[q]))
 	}

@@ -463,6 +463,9 @@ func answerGrid(a *query.Answer, format string) grid {
 			maps.Copy(quantiles, p.Quantiles)
 		}
 	}
+	if isExtreme(quantiles) {
+		clear(quantiles)
+	}
 	g := grid{{a.Metric}}
 	for _, s := range series {
 		for _, p := range s.Points {
@@ -476,6 +479,12 @@ func answerGrid(a *query.Answer, format string) grid {
 		}
 	}
 	return g
+}
+
+// isExtreme reports whether the only quantile is the minimum or maximum. It is then the value, and needs no column.
+func isExtreme(quantiles map[string]float64) bool {
+	names := sortedNames(quantiles)
+	return len(names) == 1 && (names[0] == "0" || names[0] == "1")
 }
 
 // ownTotals returns a series for each currency that has no exchange rate.
@@ -525,7 +534,7 @@ func pointRows(a *query.Answer, s query.Series, p query.Point, quantiles []strin
 		if p.Quantiles != nil {
 			value = p.Quantiles[q]
 		}
-		r.add("q"+q, roughIf(p.Estimate, gridCell(value, a.Unit, nil)))
+		r.add("q"+q, roughIf(p.Estimate, gridCell(value, a.Unit, s.Exponent)))
 	}
 	if a.Compared != nil {
 		previous, change := cmp.Or(p.Previous, &query.Previous{}), any(nil)

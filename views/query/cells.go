@@ -28,7 +28,10 @@ func (q *Query) fill(p *Point, c *table.Cell) error {
 		p.Value = n
 	case metric.Top:
 		p.Value = n
-		for _, e := range c.GetTop()[:min(q.TopN, len(c.GetTop()))] {
+		for _, e := range c.GetTop() {
+			if e.Value == metric.None || len(p.Top) == q.TopN { // as in the facts, rows without a value aren't an entry
+				continue
+			}
 			entry := TopEntry{Value: metric.Shown(q.Def.Of, e.Value), Count: e.Count, Error: e.Error}
 			if q.nameOf != nil {
 				entry.Name = q.nameOf(e.Value)

@@ -74,8 +74,8 @@ func ParseLabels(list []string) (map[string][]string, error) {
 	where, count := map[string][]string{}, 0
 	for _, c := range conditions {
 		if c.Operator != facts.Is {
-			return nil, wrong("where", "the condition on %.64q must be label:value, because only the facts can "+
-				"answer other ones", c.Field)
+			return nil, wrong("where", "the condition on %.64q must be label:value, because this metric's rows have "+
+				"only its labels; put it into the where of a new metric, or query a table of the facts", c.Field)
 		}
 		count += len(c.Values)
 		if count > maxWhere {

@@ -22,14 +22,35 @@ var listInParens = regexp.MustCompile(`\bin\s*\(([^()]*)$`)
 // spelledDuration matches a duration whose unit is spelled out or follows a space, such as "15 minutes".
 var spelledDuration = regexp.MustCompile(`(?i)^[0-9]+(\s*(sec|second|min|minute|hr|hour|day|week)s?|\s+[smhdw])\b`)
 
+// sqlWords has what to write instead of some words and functions of SQL.
+var sqlWords = map[string]string{
+	"is":       "known(x) or not known(x)",
+	"between":  "x >= 10 and x <= 20",
+	"like":     `x contains "text", or startsWith, endsWith or matches`,
+	"case":     "condition ? a : b",
+	"interval": "a duration like 30s, 15m, 2h or 7d",
+	"distinct": "distinct(x) for the number of different values",
+	"coalesce": "known(x) ? x : 0",
+	"ifnull":   "known(x) ? x : 0",
+}
+
+// insteadOfSQL returns the advice for such a word, or "" for any other.
+func insteadOfSQL(word string) string {
+	if meant := sqlWords[strings.ToLower(word)]; meant != "" {
+		return instead(word, meant)
+	}
+	return ""
+}
+
+func instead(written, meant string) string {
+	return fmt.Sprintf("%s is not part of the expression language; write %s", written, meant)
+}
+
 // advice suggests a fix for a syntax error at the given rune offset. It returns "" unless the error is a common
 // mistake.
 func (t *sourceText) advice(at int) string {
 	at = min(max(at, 0), len(t.runes))
 	before, rest := string(t.runes[:at]), string(t.runes[at:])
-	instead := func(written, meant string) string {
-		return fmt.Sprintf("%s is not part of the expression language; write %s", written, meant)
-	}
 	if strings.HasPrefix(rest, ",") {
 		if number := numberAround(before, rest); number != "" {
 			return instead(number, plainNumber(number))
@@ -54,6 +75,9 @@ func (t *sourceText) advice(at int) string {
 	for _, word := range []string{t.word(at), t.word(start)} {
 		if meant := operatorWord(word); meant != "" {
 			return instead(word, meant)
+		}
+		if advice := insteadOfSQL(word); advice != "" {
+			return advice
 		}
 	}
 	for _, s := range signs {

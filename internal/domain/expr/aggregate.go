@@ -43,6 +43,9 @@ func ParseAggregate(source string) (a Aggregate, ok bool) {
 	}
 	argument, condition, _ := Cut(" "+inner, " if ")
 	a.Argument, a.If = strings.TrimSpace(argument), condition
+	if a.Function == "count" && a.Argument == "*" { // as in SQL
+		a.Argument = ""
+	}
 	a.IfAt = a.ArgumentAt + utf8.RuneCountInString(inner) - utf8.RuneCountInString(condition)
 	a.ArgumentAt += len(inner) - len(strings.TrimLeft(inner, " "))
 	return a, true

@@ -184,6 +184,8 @@ func (c *Checker[B]) call(e *Node[B], v *ast.CallNode) error {
 	f, isKnown := Functions[e.Sign]
 	if meant := operatorWord(e.Sign); meant != "" {
 		return Errorf(e.At, "%v; write %s", Foreign(e.At, e.Sign), meant)
+	} else if advice := insteadOfSQL(e.Sign); advice != "" {
+		return Errorf(e.At, "%s", advice)
 	} else if !isKnown {
 		names := strings.Join(slices.Sorted(maps.Keys(Functions)), ", ")
 		return Errorf(e.At, "unknown function %s; use one of %s", e.Sign, names)

@@ -111,7 +111,7 @@ var Operators = []Operator{
 	{"and", "both conditions are true"},
 	{"or", "at least one condition is true"},
 	{"not", "the condition is false"},
-	{"in", "the value is on a list: country in [\"DE\", \"AT\"], or ip not in @allow"},
+	{"in", "the value is on a list: country in [\"DE\", \"AT\"], or in a rule, ip not in @allow"},
 	{"contains", "the string contains another"},
 	{"startsWith", "the string starts with another"},
 	{"endsWith", "the string ends with another"},

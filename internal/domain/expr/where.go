@@ -96,6 +96,9 @@ func conjuncts(source string) []string {
 		if !ok || and.Operator != "and" && and.Operator != "&&" || isOpen(text.runes[:and.Location().From]) {
 			break
 		}
+		if string(text.runes[and.Location().From:and.Location().To]) != and.Operator { // the parser made it of a < b < c
+			break
+		}
 		parts = append(parts, strings.TrimSpace(string(text.runes[and.Location().To:end])))
 		root, end = and.Left, and.Location().From
 	}

@@ -47,6 +47,9 @@ var orderFields = []Field{
 	firstTotal,
 	firstTotal.named("order.first_total", "same as total"),
 
+	partOfTotal("tax", func(b *table.Breakdown) (int64, bool) { return b.GetTaxMinor(), b.GetHasTax() }),
+	partOfTotal("shipping", func(b *table.Breakdown) (int64, bool) { return b.GetShippingMinor(), b.GetHasShipping() }),
+	partOfTotal("discount", func(b *table.Breakdown) (int64, bool) { return b.GetDiscountMinor(), b.GetHasDiscount() }),
 	{Name: "terms.payment", For: both, On: AnyOrder, Text: term((*table.Terms).GetPayment),
 		Otherwise: event.TermsPrepaid, Help: "payment terms, such as prepaid or on_invoice"},
 	{Name: "terms.shipping", For: both, On: AnyOrder, Text: term((*table.Terms).GetShipping),
@@ -74,6 +77,16 @@ var orderFields = []Field{
 	{Name: "created_at", From: "order.created", Type: expr.Time, For: Metrics, On: AnyOrder,
 		Integer: moment((*table.Order).GetCreatedAtMs), Help: "when the order was placed",
 		Column: Column{In: InOrders | InItems}},
+}
+
+// partOfTotal returns the row for a part of the breakdown that the order was placed with.
+func partOfTotal(name string, get func(*table.Breakdown) (int64, bool)) Field {
+	return Field{Name: "order." + name, Input: "breakdown." + name, Type: expr.Money, For: Metrics, On: AnyOrder,
+		Help: "the order's breakdown." + name + " when it was placed",
+		Integer: func(f *Facts, _ *table.Item) (int64, bool) {
+			minor, isKnown := get(f.Order.Creation().GetBreakdown())
+			return minor, isKnown && f.hasOrdersCurrency()
+		}}
 }
 
 func term(get func(*table.Terms) string) TextFunc {

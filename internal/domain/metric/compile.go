@@ -247,9 +247,6 @@ func compile(d *Definition) (m *Metric, key string, err error) {
 				"remove on, value, labels and windows")
 		}
 		m.Kind, m.Hash = Ratio, hashOf(fmt.Sprint(*d.Ratio))
-		if m.Unit == "" {
-			m.Unit = "ratio"
-		}
 		return m, "", nil
 	}
 	if m.source, err = parseSource(d.On, d.Each); err != nil {
@@ -440,7 +437,22 @@ func (s *Set) derive(m *Metric, d *RatioDefinition) (field string, err error) {
 	case money && !slices.Contains(m.Labels, "currency"):
 		return "ratio", errors.New("the ratio uses money, so all its metrics need the currency label")
 	}
+	m.Unit = cmp.Or(m.Unit, m.Derived.unit())
 	return "", nil
+}
+
+// unit returns the unit of a ratio that declares none. Money or time for each counted thing keeps its unit.
+func (d *Derived) unit() string {
+	unitOf := func(p Part) string {
+		if p.Sum && (p.Metric.Unit == Money || p.Metric.Unit == Seconds) {
+			return p.Metric.Unit
+		}
+		return ""
+	}
+	if over := unitOf(d.Over[0]); over != "" && unitOf(d.Under[0]) == "" {
+		return over
+	}
+	return "ratio"
 }
 
 func differsFrom(first Part) func(Part) bool {

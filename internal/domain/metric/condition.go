@@ -162,6 +162,9 @@ func (s source) shortCondition(t shortTest) *condition {
 	c := &condition{never: t.normalize(), isShort: true}
 	c.text = fmt.Sprintf("%s %v %q", t.name, t.negate, t.values)
 	c.tests = []labelTest{{s.field(t.name), t.values, t.negate}}
+	if slices.Contains([]string{"null", "nil"}, strings.ToLower(t.word)) {
+		c.never = fmt.Errorf("%s would be read as text; write known(%s) or not known(%[2]s)", t.word, t.name)
+	}
 	if s.field(t.word) != nil {
 		c.warning = fmt.Sprintf("this compares %s with the text %q; put that in quotes, or to compare with the field %[2]s, "+
 			"write (%s)", t.name, t.word, strings.TrimSpace(t.text))

@@ -85,6 +85,8 @@ func (s source) advice(name string) string {
 	switch {
 	case name == field.BaseTotal:
 		return "; it requires exchange rates, so set enrich.rates_file"
+	case name == "order_id":
+		return "; for a value of each order, write an output of orders, or ask `weir query items --by order_id`"
 	case name == "amount":
 		return "; it is only available on payment events and on lines, so write total for the order's"
 	case s.field("order."+name) != nil:
@@ -97,7 +99,7 @@ func (s source) advice(name string) string {
 		return `; it is about the whole order, so remove "each"`
 	case field.BuiltInOfRules(name) != nil && field.BuiltInOfRules(name).Privacy() != event.Kept &&
 		field.BuiltInOfRules(name).Privacy() != event.Unknown:
-		return "; only rules can read it, because it is personal"
+		return "; an erasure removes it, so metrics can't read it. Count it with a feature, and alert with a rule"
 	}
 	return ""
 }

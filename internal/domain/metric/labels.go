@@ -90,8 +90,8 @@ func (m *Metric) compileLabel(name, source string) (field.TextFunc, error) {
 		}
 		m.reads = append(m.reads, f)
 		return f.Labelled(), nil
-	case isPlain && !validName(name):
-		return nil, fmt.Errorf("%q needs a name; write {NAME: %s}", name, name)
+	case isPlain && !validName(name) && (own != nil || !expr.IsName(name)):
+		return nil, fmt.Errorf("%q needs a name; write NAME=%s", name, name)
 	case !isPlain && (!validName(name) || isTaken(name)):
 		return nil, fmt.Errorf("%q can't name a computed label; use lowercase letters, digits and _, "+
 			"and a name that no field has", name)

@@ -58,3 +58,27 @@ func TestSpacesAndQuotesDoNotChangeAHash(t *testing.T) {
 		t.Error("the metric would lose its history")
 	}
 }
+
+func TestNullIsNotTakenForAWord(t *testing.T) {
+	if never := compileOne(t, "order.created, value: count, where: coupon != null").NeverTrue(); len(never) != 1 {
+		t.Errorf("got %v, want the advice to write known(coupon)", never)
+	}
+}
+
+func TestTheUnitOfARatioFollowsFromItsParts(t *testing.T) {
+	_, set, err := LoadDocument("x", []byte(`defaults: {}
+metrics:
+  - {name: value, on: order.created, value: sum(total), labels: [currency]}
+  - {name: wait, on: order.created, value: sum(paid_at - at), labels: [currency]}
+  - {name: money, ratio: {over: [{metric: value}], under: [{metric: value, of: count}]}}
+  - {name: seconds, ratio: {over: [{metric: wait}], under: [{metric: value, of: count}]}}
+  - {name: ratio, ratio: {over: [{metric: value}], under: [{metric: value}]}}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, unit := range []string{Money, Seconds, "ratio"} {
+		if got := set.Lookup(unit).Unit; got != unit {
+			t.Errorf("got the unit %q, want %s", got, unit)
+		}
+	}
+}

@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"weir/configs"
-	"weir/internal/domain/metric"
 	"weir/internal/domain/table"
 	"weir/internal/testkit/clickhousetest"
 	"weir/internal/testkit/querytest"
@@ -170,9 +169,7 @@ func askMetric(ctx context.Context, sources figures.Sources, from string, q *que
 		for _, p := range s.Points {
 			if q.value.entry != nil {
 				for _, entry := range p.Top {
-					if entry.Value != metric.None { // only the stream lists it
-						groups[q.key(p.Start, append(labels, entry.Value))] = group{value: float64(entry.Count)}
-					}
+					groups[q.key(p.Start, append(labels, entry.Value))] = group{value: float64(entry.Count)}
 				}
 				continue
 			}

@@ -10,7 +10,7 @@ import (
 const threeOrders = `
         10:00 order.created       o1 total=600.00 EUR country=DE coupon=X items=books/a:2x300.00
         10:05 order.created       o2 total=20.50 EUR country=FR items=books/a:1x20.50
-        10:10 order.created       o3 total=100.00 EUR country=DE items=toys/b:4x25.00
+        10:10 order.created       o3 total=100.00 EUR country=DE items=toys/b:4x25.00 breakdown.tax=16.00
         13:00 shipment.dispatched o1 shipment=s1 carrier=dhl
         11:00 payment.captured    o1 amount=600.00 EUR payment=p1 method=boleto
         13:30 payment.attempted   o4 amount=5.00 EUR payment=p4
@@ -28,7 +28,8 @@ func TestTestsOfMetrics(t *testing.T) {
 		{"order.created, value: count(if known(coupon)) / count", "{all: 33.33%}", ""},
 		{"order.created, each: item, value: top(category by quantity)", "{all: {toys: 4, books: 3}}", ""},
 		{"shipment.dispatched, value: quantiles(at - paid_at)", "{all: {p50: 2h, max: 2h}}", ""},
-		{"payment.attempted, value: count", "{all: 1}", ""},
+		{"order.created, value: sum(total - order.tax), labels: [currency]", "{all: {value: 84, count: 1}}", ""},
+		{"payment.attempted, value: count(*)", "{all: 1}", ""},
 		{"order.created, value: count, session: {by: country, gap: 30m}", "{all: 2}", ""},
 
 		{"order.created, value: sum(total), labels: [currency]", "{all: 720}", "all: value is 720.5, not 720"},
