@@ -114,8 +114,8 @@ func TestScriptsStaySmall(t *testing.T) {
 				of = append(of, more)
 			}
 		}
-		if n := size(of); n > 71<<10 || n < 10<<10 {
-			t.Errorf("%s: a page with it loads %d bytes of compressed script, at most 71 KiB", name, n)
+		if n := size(of); n > 70<<10 || n < 10<<10 {
+			t.Errorf("%s: a page with it loads %d bytes of compressed script, at most 70 KiB", name, n)
 		} else {
 			t.Logf("%s: a page with it loads %d bytes of compressed script", name, n)
 		}

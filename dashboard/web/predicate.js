@@ -1,7 +1,7 @@
 // Puts a rule's comparisons into words. It is apart from say.js, which every page loads.
 import { number } from './format.js'
-import { FIELDS, IDS, MODEL, VALUES, amountOf, fieldWord, kindNoun, one, plural, prose, reading, readingWords,
-  sentence, value } from './say.js'
+import { FIELDS, IDS, VALUES, fieldWord, one, reading, readingWords } from './readings.js'
+import { MODEL, amountOf, kindNoun, plural, prose, sentence, value } from './say.js'
 
 const ORIGINS = { checkout: 'Ordered at the online checkout', renewal: 'Renewal of a subscription' }
 const LIMITS = { '>': 'more than', '>=': 'at least', '<': 'below', '<=': 'at most', '==': 'is', '!=': 'not', in: 'in', 'not in': 'not in' }

@@ -18,7 +18,8 @@ import { EvidenceRows } from '../ui/evidence.js'
 import { ListActions } from '../ui/listed.js'
 import * as f from '../format.js'
 import { predicate } from '../predicate.js'
-import { prose, STATUS, changeWord, entityOf, eventWord, isDriver, isOver, kindNoun, kindWord, plural, reading,
+import { reading } from '../readings.js'
+import { prose, STATUS, changeWord, entityOf, eventWord, isDriver, isOver, kindNoun, kindWord, plural,
   sentence, short, value } from '../say.js'
 
 function ordersAtRisk({ orders, at_risk: risk }) {

@@ -1,6 +1,7 @@
 // Labels for the values that rules read of an entity. Many values count the same thing, so a label also says of which
 // events, and under which condition.
-import { FIELDS, VALUES, one, reading, readingWords, sentence } from '../../say.js'
+import { FIELDS, VALUES, one, reading, readingWords } from '../../readings.js'
+import { sentence } from '../../say.js'
 
 const OPERATORS: Record<string, string> = {
   '==': 'is',
