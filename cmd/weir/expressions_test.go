@@ -74,9 +74,9 @@ func (r *running) countsExpressions(admin string) {
 		{"eighths", "sum(units / 8)", `"value":"0.375"`},
 		{"large", "count(if total > 50) / count", `"value":0.333`},
 	} {
-		r.agreesWithPreview(admin, mustSucceed(r.t, "metrics", "add", c.name, "--on", "order.created", "--value", c.value,
-			"--where", "paid and total > 1", "--by", "web=channel == 'web'", "--format", "json", "--server", r.api,
-			"--token-file", secretFile(r.t, admin)))
+		r.agreesWithPreview(admin, mustSucceed(r.t, "metrics", "add", c.name, "--on", "order.created", "--value",
+			c.value, "--where", "paid and total > 1", "--by", "web=channel == 'web'", "--format", "json",
+			"--server", r.api, "--token-file", secretFile(r.t, admin)))
 		r.awaitAnswer(admin, "/v1/metrics/"+c.name+"?window=all", c.want)
 		r.awaitAnswer(admin, "/v1/metrics/"+c.name+"?window=all&by=web", `"web":"false".*"web":"true"`)
 	}

@@ -45,7 +45,8 @@ func newMetricsAdd(sys system) *cobra.Command {
 	flags := c.Flags()
 	flags.StringVar(&draft.On, "on", "", "`type` of the events to count, such as payment.failed")
 	flags.StringVar(&draft.Where, "where", "", "count only events that meet a `condition`, such as 'total > 100'")
-	flags.StringVar(&draft.Value, "value", "count", "what to compute, such as sum(amount), max(total) or distinct(customer)")
+	flags.StringVar(&draft.Value, "value", "count",
+		"what to compute, such as sum(amount), max(total) or distinct(customer)")
 	flags.StringArrayVar(&draft.Labels, "by", nil, "`labels` to split by, such as bin,country or 'large=total > 100'")
 	flags.StringVar(&draft.Window, "window", "1m", "length of a window, or LENGTH:STEP for a hopping one")
 	flags.StringVar(&draft.Keep, "keep", "", "how long to keep windows (default: 6h to 5y, by their step)")

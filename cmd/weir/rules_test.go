@@ -116,7 +116,8 @@ func TestRulesAreAppliedShownAndChanged(t *testing.T) {
 		t.Errorf("a state is no new version: %+v", r)
 	}
 	tighter := d.file("tighter.yaml", strings.Replace(strings.Replace(shopRules, "> 3 ", "> 2 ", 1), "    state: shadow\n", "", 1))
-	d.rules(0, `(?s)changed rule fast_card\n--- revision 2\n\+\+\+ applied\n.*\n-when: card_payments\[10m\] > 3   # of ten\n\+when: card_payments\[10m\] > 2   # of ten\n.*1 change to revision 2; 1 rule stays`, "diff", tighter)
+	d.rules(0, `(?s)changed rule fast_card\n--- revision 2\n\+\+\+ applied\n.*\n-when: card_payments\[10m\] > 3   # `+
+		`of ten\n\+when: card_payments\[10m\] > 2   # of ten\n.*1 change to revision 2; 1 rule stays`, "diff", tighter)
 	d.rules(0, `changed +rule +fast_card *\nrevision 3`, "apply", tighter)
 	if r := d.list()["fast_card"]; r.State != "live" || r.Version != 2 || r.Author != "ann" {
 		t.Errorf("a rule that says no state keeps its own: %+v", r)

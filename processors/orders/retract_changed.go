@@ -8,9 +8,10 @@ import (
 	"weir/internal/event"
 )
 
-// Some of what metrics read can change with any later event. A payment may arrive after the dispatch that reads paid_at.
-// And the lines that a parcel or refund covers depend on the parcel's other events, and on other parcels, refunds and
-// edits. If a metric reads such things, a step therefore copies the order before it changes, and compares afterwards.
+// Some of what metrics read can change with any later event. A payment may arrive after the dispatch that reads
+// paid_at. And the lines that a parcel or refund covers depend on the parcel's other events, and on other parcels,
+// refunds and edits. If a metric reads such things, a step therefore copies the order before it changes, and compares
+// afterwards.
 
 // mayChange reports whether an event was counted, and a metric reads something of it that may change.
 func (in *Input) mayChange(e *table.Entry) bool {

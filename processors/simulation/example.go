@@ -143,7 +143,8 @@ func recordsOf(w *lines.Writer, line string, streams []event.Type, ticks *int) (
 		*ticks++
 		key := "tick-" + strconv.Itoa(*ticks)
 		value := fmt.Sprintf(`{"id":%q,"type":%q,"time":%q,"order_id":%q}`, key, kind, at.Format(time.RFC3339Nano), key)
-		records = append(records, sim.Record{Topic: kind.Stream(), Key: key, Value: []byte(value), Timestamp: event.UnixMilli(at.UnixMilli())})
+		records = append(records, sim.Record{Topic: kind.Stream(), Key: key, Value: []byte(value),
+			Timestamp: event.UnixMilli(at.UnixMilli())})
 	}
 	return records, nil
 }

@@ -119,7 +119,9 @@ func (l fieldTable) states() []definition {
 			detail("That includes a voided payment."),
 		l.column(Orders, "cancelled"),
 		l.column(Orders, "dispatched"),
-		l.column(Orders, "delivered").from(func(r *row) Cell { return Cell{Text: strconv.FormatBool(r.deliveredAt != 0)} }),
+		l.column(Orders, "delivered").from(func(r *row) Cell {
+			return Cell{Text: strconv.FormatBool(r.deliveredAt != 0)}
+		}),
 		l.column(Orders, "refunded"),
 		l.column(Orders, "disputed"),
 		l.column(Orders, "declined"),

@@ -16,7 +16,8 @@ type fieldTable struct {
 
 func newFieldTable() fieldTable {
 	return fieldTable{isPlaced: map[*field.Field]bool{},
-		fields: slices.DeleteFunc(field.BuiltIn(field.Metrics), func(f *field.Field) bool { return f.Column.Title == "" })}
+		fields: slices.DeleteFunc(field.BuiltIn(field.Metrics),
+			func(f *field.Field) bool { return f.Column.Title == "" })}
 }
 
 var kinds = map[expr.Type]Kind{expr.Text: Text, expr.Bool: Flag, expr.Number: Number, expr.Money: Money,

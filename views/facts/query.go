@@ -38,7 +38,8 @@ func FieldsIn(texts ...string) (names []string) {
 		_, source := expr.CutName(text)
 		for _, name := range expr.Names(source) {
 			names = append(names, name)
-			if column := field.ColumnFor(name, ^field.Tables(0)); column != "" && column != name && !expr.IsName(source) {
+			if column := field.ColumnFor(name, ^field.Tables(0)); column != "" && column != name &&
+				!expr.IsName(source) {
 				names = append(names, column)
 			}
 		}

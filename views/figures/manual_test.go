@@ -181,7 +181,8 @@ var places = []struct{ title, on, each string }{
 func eachField(visit func(f *field.Field, on string)) {
 	sources := metric.Sources()
 	fieldsOn := func(on, each string) []*field.Field {
-		return sources[slices.IndexFunc(sources, func(s metric.Source) bool { return s.On == on && s.Each == each })].Fields
+		return sources[slices.IndexFunc(sources,
+			func(s metric.Source) bool { return s.On == on && s.Each == each })].Fields
 	}
 
 	var listed []*field.Field

@@ -60,7 +60,8 @@ func (r *Reader) placedIn(q facts.Query) facts.Query {
 		return slices.ContainsFunc(facts.FieldsIn(c.Field), isOfSales) ||
 			c.Operator == facts.IsNot && slices.Equal(c.Values, []string{metric.None})
 	})
-	if q.Table == facts.Items && slices.ContainsFunc(where, func(c facts.Condition) bool { return isOfItems(schema, c) }) {
+	if q.Table == facts.Items && slices.ContainsFunc(where,
+		func(c facts.Condition) bool { return isOfItems(schema, c) }) {
 		placed.Table = facts.Items
 	}
 	placed.Where = slices.DeleteFunc(where, func(c facts.Condition) bool {

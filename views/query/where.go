@@ -15,8 +15,8 @@ import (
 const MaxConditions = 512
 
 // ParseWhere parses the parameter where: conditions in the short form, such as country:DE or total>=100, and
-// expressions. Commas separate them. In the short form, values are percent-encoded, and several values for one field are
-// alternatives. Errors are *ParamError.
+// expressions. Commas separate them. In the short form, values are percent-encoded, and several values for one field
+// are alternatives. Errors are *ParamError.
 func ParseWhere(list []string) (where []facts.Condition, err error) {
 	for _, text := range field.SplitWhere(list) {
 		c, err := parseCondition(text)
@@ -58,7 +58,8 @@ func parseCondition(text string) (c facts.Condition, err error) {
 	}
 	c = facts.Condition{Field: short.Field, Operator: facts.Operator(short.Operator),
 		Values: []string{cmp.Or(value, metric.None)}}
-	if err := metric.CheckFilter(c.Field, c.Values[0]); err != nil && (c.Operator == facts.Is || c.Operator == facts.IsNot) {
+	if err := metric.CheckFilter(c.Field, c.Values[0]); err != nil &&
+		(c.Operator == facts.Is || c.Operator == facts.IsNot) {
 		return c, wrong("where", "%v", err)
 	}
 	return c, nil

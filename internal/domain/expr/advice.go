@@ -12,7 +12,8 @@ import (
 // signs maps operators and quotes that people often type to the ones the language expects. Longer ones come first, so
 // that they match before their prefixes.
 var signs = []struct{ written, meant string }{
-	{"===", "=="}, {"<>", "!="}, {"=<", "<="}, {"=>", ">="}, {"≥", ">="}, {"≤", "<="}, {"≠", "!="}, {"=", "=="}, {"&", "and"}, {"|", "or"},
+	{"===", "=="}, {"<>", "!="}, {"=<", "<="}, {"=>", ">="}, {"≥", ">="}, {"≤", "<="}, {"≠", "!="}, {"=", "=="},
+	{"&", "and"}, {"|", "or"},
 	{"“", `"`}, {"”", `"`}, {"„", `"`}, {"‘", "'"}, {"’", "'"},
 }
 
@@ -81,7 +82,8 @@ func (t *sourceText) advice(at int) string {
 		}
 	}
 	for _, s := range signs {
-		if strings.HasPrefix(rest, s.written) || at > 0 && len(s.written) > 1 && strings.HasPrefix(string(t.runes[at-1:]), s.written) {
+		if strings.HasPrefix(rest, s.written) || at > 0 && len(s.written) > 1 &&
+			strings.HasPrefix(string(t.runes[at-1:]), s.written) {
 			return instead(s.written, s.meant)
 		}
 	}
@@ -124,7 +126,8 @@ func plainNumber(text string) string {
 func quoted(list string) string {
 	items := strings.Split(list, ",")
 	for i, item := range items {
-		if items[i] = strings.TrimSpace(item); strings.Trim(items[i], "0123456789.") != "" && !strings.ContainsAny(items[i], `"'`) {
+		if items[i] = strings.TrimSpace(item); strings.Trim(items[i], "0123456789.") != "" &&
+			!strings.ContainsAny(items[i], `"'`) {
 			items[i] = fmt.Sprintf("%q", items[i])
 		}
 	}

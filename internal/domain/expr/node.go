@@ -23,7 +23,8 @@ const (
 )
 
 func (t Type) String() string {
-	return [...]string{"nothing", "a number", "an amount of money", "a string", "a condition", "a time", "a duration"}[t]
+	return [...]string{"nothing", "a number", "an amount of money", "a string", "a condition", "a time",
+		"a duration"}[t]
 }
 
 // Name returns the type in one word.

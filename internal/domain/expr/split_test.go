@@ -48,7 +48,8 @@ func TestCutName(t *testing.T) {
 
 func TestParseShort(t *testing.T) {
 	for text, want := range map[string]expr.Short{
-		"country:DE": {"country", ":", "DE"}, "country!:(none)": {"country", "!:", "(none)"}, "coupon:": {"coupon", ":", ""},
+		"country:DE": {"country", ":", "DE"}, "country!:(none)": {"country", "!:", "(none)"},
+		"coupon:":         {"coupon", ":", ""},
 		"product~red mug": {"product", "~", "red mug"}, "note:a > b": {"note", ":", "a > b"},
 		"total>=100": {"total", ">=", "100"}, "total < -1.5": {"total", "<", " -1.5"}, "age>2h": {"age", ">", "2h"},
 		"at>2026-03-01 12:00": {"at", ">", "2026-03-01 12:00"}, "sku<b": {"sku", "<", "b"},
@@ -115,7 +116,8 @@ func TestParseAggregate(t *testing.T) {
 		}
 	}
 
-	for function, want := range map[string]float64{"p0": 0, "p95": 0.95, "p99.9": 0.999, "p100": 1, "p101": -1, "p": -1} {
+	for function, want := range map[string]float64{"p0": 0, "p95": 0.95, "p99.9": 0.999, "p100": 1, "p101": -1,
+		"p": -1} {
 		if got, ok := expr.Percentile(function); ok != (want >= 0) || ok && got != want {
 			t.Errorf("%s gives %v and %t", function, got, ok)
 		}

@@ -96,7 +96,7 @@ func conjuncts(source string) []string {
 		if !ok || and.Operator != "and" && and.Operator != "&&" || isOpen(text.runes[:and.Location().From]) {
 			break
 		}
-		if string(text.runes[and.Location().From:and.Location().To]) != and.Operator { // the parser made it of a < b < c
+		if at := and.Location(); string(text.runes[at.From:at.To]) != and.Operator { // the parser made it of a < b < c
 			break
 		}
 		parts = append(parts, strings.TrimSpace(string(text.runes[and.Location().To:end])))

@@ -36,9 +36,11 @@ var eventFields = []Field{
 	{Name: "amount", Type: expr.Money, For: Rules, Scope: OfEvent, On: Orders | Payments, Integer: judgedAmount,
 		Help: "the event's amount, in its own currency"},
 	{Name: "amount", Type: expr.Money, For: Metrics, Scope: OfEvent, On: Payments, FixedOn: Payments,
-		Integer: func(f *Facts, _ *table.Item) (int64, bool) { return f.Entry.GetAmountMinor(), !f.Entry.GetNoAmount() },
-		Help:    "the amount of the payment, refund or dispute",
-		Column:  Column{In: InEvents, Title: "Amount of the payment, refund or dispute"}},
+		Integer: func(f *Facts, _ *table.Item) (int64, bool) {
+			return f.Entry.GetAmountMinor(), !f.Entry.GetNoAmount()
+		},
+		Help:   "the amount of the payment, refund or dispute",
+		Column: Column{In: InEvents, Title: "Amount of the payment, refund or dispute"}},
 	{Name: "currency", For: Metrics, Scope: OfEvent, On: Payments, Label: 7, Text: ofEntry((*table.Entry).GetCurrency),
 		Help: "the payment's currency",
 		Column: Column{In: InEvents, Title: "Currency of the row's amounts",
@@ -100,9 +102,11 @@ var eventFields = []Field{
 		Column: Column{In: InEvents, Title: "Whether the parcel met the promised date", Details: "One of `true`, " +
 			"`false` and `unknown`. Without a `promised_at`, the carrier's `expected_at` counts."}},
 	{Name: "complete", Type: expr.Bool, For: Metrics, Scope: OfEvent, On: Shipments, Label: 16,
-		Integer: flag(func(f *Facts) bool { return f.Type == event.ShipmentDelivered && AllDelivered(f.Order, f.Entry) }),
-		Help:    "the order's last parcel arrived with this event",
-		Column:  Column{In: InEvents, Title: "The order's last parcel arrived with this event"}},
+		Integer: flag(func(f *Facts) bool {
+			return f.Type == event.ShipmentDelivered && AllDelivered(f.Order, f.Entry)
+		}),
+		Help:   "the order's last parcel arrived with this event",
+		Column: Column{In: InEvents, Title: "The order's last parcel arrived with this event"}},
 	{Name: "dispatched_at", From: "shipment.dispatched", Type: expr.Time, For: Metrics, Scope: OfEvent, On: Shipments,
 		Integer: parcelTime(event.ShipmentDispatched), Help: "when this parcel left"},
 	{Name: "delivered_at", From: "shipment.delivered", Type: expr.Time, For: Metrics, Scope: OfEvent, On: Shipments,
@@ -120,7 +124,8 @@ var (
 		Help: "why the payment was disputed, such as fraud or not_received",
 		Column: Column{In: InEvents, Name: "dispute_reason", Title: "Why the payment was disputed",
 			Details: "Examples are `fraud` and `not_received`."}}
-	disputeOutcome = Field{Name: "dispute_outcome", Input: "dispute.outcome", For: Metrics, Scope: OfEvent, On: Payments,
+	disputeOutcome = Field{Name: "dispute_outcome", Input: "dispute.outcome", For: Metrics, Scope: OfEvent,
+		On:    Payments,
 		Label: 20, Text: ofEntry((*table.Entry).GetDisputeOutcome), Help: "won, lost or withdrawn",
 		Column: Column{In: InEvents, Name: "dispute_outcome", Title: "How the dispute ended",
 			Details: "One of `won`, `lost` and `withdrawn`."}}

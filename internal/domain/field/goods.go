@@ -10,8 +10,8 @@ import (
 
 func isGiftCard(item *table.Item) bool { return item.Kind == event.LineGiftCard }
 
-// cashGoods returns the kind of the order's goods that are as good as cash, or "" if it has none. As a feature's key, it
-// gathers such orders across all products and buyers.
+// cashGoods returns the kind of the order's goods that are as good as cash, or "" if it has none. As a feature's key,
+// it gathers such orders across all products and buyers.
 func cashGoods(o *table.Order) string {
 	if slices.ContainsFunc(o.GetItems(), isGiftCard) {
 		return event.LineGiftCard

@@ -17,7 +17,8 @@ const (
 
 var lineAmount = Field{Name: LineAmount, From: "items.price", Type: expr.Money, For: Metrics, Scope: OfItem,
 	On: Anything, FixedOn: Anything, OfSeller: true, Integer: lineMoney(ItemAmount),
-	Help: "the line's price times its quantity", Column: Column{In: InItems, Name: "amount", Title: "Price times quantity"}}
+	Help:   "the line's price times its quantity",
+	Column: Column{In: InItems, Name: "amount", Title: "Price times quantity"}}
 
 // itemFields are about an order's lines.
 var itemFields = []Field{
@@ -28,8 +29,8 @@ var itemFields = []Field{
 	{Name: "top_price", From: "items.price", Type: expr.Money, For: both, On: AnyOrder, Integer: topPrice,
 		Help: "highest unit price in the order"},
 	{Name: "order.cash_goods", For: Rules, On: AnyOrder, Text: ofOrder(cashGoods),
-		Help: "gift_card if the order has a gift card, and otherwise unknown; as a feature's key, it gathers the whole " +
-			"shop's orders of gift cards"},
+		Help: "gift_card if the order has a gift card, and otherwise unknown; as a feature's key, it gathers the " +
+			"whole shop's orders of gift cards"},
 	{Name: "order.cash_value", From: "items.price", Type: expr.Money, For: Rules, On: AnyOrder, Fraction: cashValue,
 		Help: "face value of the order's gift cards"},
 
@@ -52,7 +53,8 @@ var itemFields = []Field{
 		Column: Column{In: InItems, Title: "Product name, or else its id",
 			Details: "The name comes from the order, or from the products topic at that time."}},
 	{Name: "seller_id", Input: "items.seller_id", For: Metrics, Scope: OfItem, On: Anything, Label: 14, OfSeller: true,
-		Text: ofItem((*table.Item).GetSellerId), Help: "the line's seller", Column: Column{In: InItems, Title: "Seller id"}},
+		Text: ofItem((*table.Item).GetSellerId), Help: "the line's seller",
+		Column: Column{In: InItems, Title: "Seller id"}},
 	{Name: "has_cost", Type: expr.Bool, For: Metrics, Scope: OfItem, On: Anything, Label: 17, Integer: hasCost,
 		Help: "the line's cost is known",
 		Column: Column{In: InItems, Title: "The item's cost is known",
@@ -60,7 +62,8 @@ var itemFields = []Field{
 	{Name: "quantity", Type: expr.Number, For: Metrics, Scope: OfItem, On: Anything, FixedOn: Anything, OfSeller: true,
 		Integer: func(_ *Facts, item *table.Item) (int64, bool) { return item.Quantity, true },
 		Help:    "the line's units", Column: Column{In: InItems, Title: "Units ordered"}},
-	{Name: "price", Input: "items.price", Type: expr.Money, For: Metrics, Scope: OfItem, On: Anything, FixedOn: Anything,
+	{Name: "price", Input: "items.price", Type: expr.Money, For: Metrics, Scope: OfItem, On: Anything,
+		FixedOn: Anything,
 		Integer: lineMoney(func(item *table.Item) (int64, bool) { return item.PriceMinor, !item.NoPrice }),
 		Help:    "the price of one unit", Column: Column{In: InItems, Title: "Price of one unit"}},
 	lineAmount,

@@ -9,8 +9,9 @@ import (
 var (
 	country = Field{Name: "country", For: both, On: Anyone, Label: 2, Text: ofOrder((*table.Order).GetCountry),
 		Help: "the order's country, such as DE", Column: Column{In: everywhere, Title: "Country"}}
-	firstTotal = Field{Name: "total", Type: expr.Money, For: Metrics, On: AnyOrder, FixedOn: Orders, Integer: placedTotal,
-		Help: "the order's total when it was placed",
+	firstTotal = Field{Name: "total", Type: expr.Money, For: Metrics, On: AnyOrder, FixedOn: Orders,
+		Integer: placedTotal,
+		Help:    "the order's total when it was placed",
 		Column: Column{In: InOrders, Name: "created_total", Title: "Order total when it was placed",
 			Details: "This is what `gmv` counts."}}
 )

@@ -37,7 +37,8 @@ func TestOrderIsDeliveredWhenItsLastParcelIs(t *testing.T) {
 			}
 			undone := name != "cancelled" && strings.Contains(history, "cancelled "+parcel)
 			o.Entries = append(o.Entries,
-				&table.Entry{Type: uint32(kind), Reference: parcel, AtMs: int64(i + 1), Offset: int64(i), Undone: undone})
+				&table.Entry{Type: uint32(kind), Reference: parcel, AtMs: int64(i + 1), Offset: int64(i),
+					Undone: undone})
 			if kind == event.ShipmentDelivered && o.DeliveredAtMs == 0 {
 				o.DeliveredAtMs = int64(i + 1)
 			}

@@ -16,7 +16,8 @@ const (
 
 var (
 	payer = Field{Name: Customer, Input: "customer_id", Entity: "customer", For: Rules, On: Anyone,
-		Text: ofPayer((*table.Order).CustomerOf), Help: "the customer's id; that of the payment if its order is unknown"}
+		Text: ofPayer((*table.Order).CustomerOf),
+		Help: "the customer's id; that of the payment if its order is unknown"}
 	email = Field{Name: "email", Input: "email_hash", Entity: "email", For: Rules, On: Anyone,
 		Text: ofPayer((*table.Order).EmailOf),
 		Help: "hash of the email address; that of the payment if its order is unknown"}

@@ -9,7 +9,8 @@ import (
 )
 
 var (
-	dispatchedAt = Field{Name: "dispatched_at", From: "shipment.dispatched", Type: expr.Time, For: Metrics, On: AnyOrder,
+	dispatchedAt = Field{Name: "dispatched_at", From: "shipment.dispatched", Type: expr.Time, For: Metrics,
+		On:       AnyOrder,
 		NotLines: true, Integer: moment((*table.Order).GetDispatchedAtMs), Help: "when the order's first parcel left",
 		Column: Column{In: InOrders, Title: "When the first parcel left"}}
 	deliveredAt = Field{Name: "delivered_at", From: "shipment.delivered", Type: expr.Time, For: Metrics, On: AnyOrder,
@@ -34,7 +35,8 @@ var stateFields = []Field{
 		Help:    "all of the order has arrived",
 		Column:  Column{In: InOrders | InEvents, Title: "Everything was delivered"}},
 	{Name: "refunded", Type: expr.Bool, For: Metrics, On: AnyOrder, Integer: has(event.PaymentRefunded),
-		Help: "the order was refunded, at least in part", Column: Column{In: everywhere, Title: "Refunded at least in part"}},
+		Help:   "the order was refunded, at least in part",
+		Column: Column{In: everywhere, Title: "Refunded at least in part"}},
 	{Name: "disputed", Type: expr.Bool, For: Metrics, On: AnyOrder, Integer: has(event.PaymentDisputed),
 		Help: "a payment of the order was disputed", Column: Column{In: everywhere, Title: "A payment was disputed"}},
 	{Name: "declined", Type: expr.Bool, For: Metrics, On: AnyOrder, Integer: has(event.PaymentFailed),
@@ -59,7 +61,8 @@ var stateFields = []Field{
 		Column: Column{In: InOrders, Name: "total", Title: "Current order total"}},
 	{Name: "captured_amount", From: "payment.captured", Type: expr.Money, For: Metrics, On: AnyOrder, NotLines: true,
 		Integer: orderMoney((*table.Order).GetCapturedMinor), Help: "all that was captured for the order",
-		Column: Column{In: InOrders, Title: "Amount captured", Details: "Only captures in the order's currency count."}},
+		Column: Column{In: InOrders, Title: "Amount captured",
+			Details: "Only captures in the order's currency count."}},
 	{Name: "refunded_amount", Type: expr.Money, For: Metrics, On: AnyOrder, NotLines: true,
 		Integer: orderMoney((*table.Order).GetRefundedMinor), Help: "all that was refunded of the order",
 		Column: Column{In: InOrders, Title: "Amount refunded",

@@ -119,8 +119,8 @@ func countDistinct(c *table.Cell) (uint64, error) {
 	return min(n, uint64(max(0, c.GetCount()))), err
 }
 
-// QuantilesOf returns a cell's quantiles in its own integers, or nil if it is empty. The middle of a sketch's bin can lie
-// beyond the cell's minimum or maximum, so they are kept within those.
+// QuantilesOf returns a cell's quantiles in its own integers, or nil if it is empty. The middle of a sketch's bin can
+// lie beyond the cell's minimum or maximum, so they are kept within those.
 func QuantilesOf(c *table.Cell, quantiles ...float64) ([]float64, error) {
 	values, err := sketch.QuantilesAt(c.GetQuantiles(), quantiles...)
 	for i := 0; i < len(values) && c.GetRanged(); i++ {

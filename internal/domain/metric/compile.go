@@ -311,8 +311,8 @@ func (m *Metric) compileCounted(d *Definition) (key string, err error) {
 	return "", nil
 }
 
-// identity names what a metric counts and how. Where it changes, earlier rows are those of another metric. What only says how rows are cut,
-// kept or called (labels, windows, a noun for the unit) is not in it.
+// identity names what a metric counts and how. Where it changes, earlier rows are those of another metric. What only
+// says how rows are cut, kept or called (labels, windows, a noun for the unit) is not in it.
 func (m *Metric) identity() string {
 	where := ""
 	if m.where != nil {
@@ -480,7 +480,8 @@ func (s *Set) part(d *PartDefinition) (Part, error) {
 	switch d.Of {
 	case "":
 		if m.isAverage || m.Quantile != nil {
-			return p, fmt.Errorf(`the value of %s can't be added up; add "of: count", or for an average, "of: sum"`, m.Name)
+			return p, fmt.Errorf(`the value of %s can't be added up; add "of: count", or for an average, "of: sum"`,
+				m.Name)
 		}
 	case "count":
 		p.Sum, p.Distinct = false, false

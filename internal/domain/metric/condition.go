@@ -166,8 +166,8 @@ func (s source) shortCondition(t shortTest) *condition {
 		c.never = fmt.Errorf("%s would be read as text; write known(%s) or not known(%[2]s)", t.word, t.name)
 	}
 	if s.field(t.word) != nil {
-		c.warning = fmt.Sprintf("this compares %s with the text %q; put that in quotes, or to compare with the field %[2]s, "+
-			"write (%s)", t.name, t.word, strings.TrimSpace(t.text))
+		c.warning = fmt.Sprintf("this compares %s with the text %q; put that in quotes, or to compare with the "+
+			"field %[2]s, write (%s)", t.name, t.word, strings.TrimSpace(t.text))
 	}
 	return c
 }

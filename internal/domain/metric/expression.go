@@ -47,7 +47,9 @@ var compiler = expr.Filter[*field.Field, subject]{
 // parse checks an expression on the source's fields. It starts at the given rune of its key's text.
 func (s source) parse(text string, start int) (*Expression, error) {
 	checker := expr.Checker[*field.Field]{Bind: s.bind, Verify: func(e *Expression) error {
-		return expr.Normalize(e, func(f *field.Field, text string) (string, error) { return field.Constant(f.Input, text) })
+		return expr.Normalize(e, func(f *field.Field, text string) (string, error) {
+			return field.Constant(f.Input, text)
+		})
 	}}
 	e, err := checker.Parse(text)
 	if err == nil && e.Op != expr.OpField {
@@ -130,7 +132,8 @@ func personalInExpression(e *Expression) error {
 	if e.Binding.IsCustom {
 		fix = "; if it isn't, list its values in attributes"
 	}
-	return expr.Errorf(e.At, "%s is personal, so an expression can only test it with ==, !=, in and known()%s", e.Str, fix)
+	return expr.Errorf(e.At, "%s is personal, so an expression can only test it with ==, !=, in and known()%s", e.Str,
+		fix)
 }
 
 // isWhole reports whether a number has no decimals.

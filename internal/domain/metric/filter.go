@@ -45,9 +45,13 @@ func Fields() []Field {
 		}),
 		property("?total", field.OfEvent, func(f *Facts, _ *table.Item) bool { return !f.NoTotal }),
 		property("?age", field.OfEvent, func(f *Facts, _ *table.Item) bool { return f.Order.HasAge(f.Entry) }),
-		property("?customer", field.OfOrder, func(f *Facts, _ *table.Item) bool { return field.CustomerOf(f.Order) != "" }),
+		property("?customer", field.OfOrder, func(f *Facts, _ *table.Item) bool {
+			return field.CustomerOf(f.Order) != ""
+		}),
 		property("?price", field.OfItem, func(_ *Facts, item *table.Item) bool { return !item.NoPrice }),
-		property("?margin", field.OfItem, func(_ *Facts, item *table.Item) bool { return !item.NoPrice && item.HasCost }),
+		property("?margin", field.OfItem, func(_ *Facts, item *table.Item) bool {
+			return !item.NoPrice && item.HasCost
+		}),
 		property("?quantity", field.OfItem, func(_ *Facts, item *table.Item) bool { return item.Quantity > 0 }),
 	}
 

@@ -10,8 +10,8 @@ import (
 // would process its partitions without them.
 func (s *Set) NeedsFormat8() bool { return len(s.OfFormat8()) > 0 }
 
-// OfFormat8 returns those definitions by name, each with the wall-clock time at which it began. That is 0 if it is in no
-// revision, or if it counts what an earlier spelling of it may have counted before.
+// OfFormat8 returns those definitions by name, each with the wall-clock time at which it began. That is 0 if it is in
+// no revision, or if it counts what an earlier spelling of it may have counted before.
 func (s *Set) OfFormat8() map[string]int64 {
 	began := map[string]int64{}
 	for _, o := range s.published {

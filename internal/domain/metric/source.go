@@ -14,8 +14,8 @@ import (
 // Facts is what a definition can name: an event applied to its order.
 type Facts = field.Facts
 
-// source is what a metric counts: the events of one type, the lines of the orders in them, the stages that orders reach,
-// or the attempts to pay that nobody has answered.
+// source is what a metric counts: the events of one type, the lines of the orders in them, the stages that orders
+// reach, or the attempts to pay that nobody has answered.
 type source struct {
 	funnel     bool
 	unanswered bool
@@ -121,7 +121,8 @@ func parseSource(on, each string) (source, error) {
 	case on == unanswered:
 		s.unanswered, s.event = true, event.PaymentAttempted
 	case t.IsLabel():
-		return s, fmt.Errorf("metrics don't count labels such as %s; use payment.disputed, or see `weir rules ledger`", on)
+		return s, fmt.Errorf("metrics don't count labels such as %s; use payment.disputed, or see `weir rules "+
+			"ledger`", on)
 	case t.IsSetup():
 		return s, fmt.Errorf("metrics don't count %s; only rules see the saving of a card", on)
 	case ok:

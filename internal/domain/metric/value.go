@@ -160,8 +160,8 @@ func (m *Metric) compileEntries(a expr.Aggregate) (err error) {
 		return err
 	}
 	if m.argument.Type != expr.Number || !isWhole(m.argument) {
-		return fmt.Errorf("top ranks by count or by a whole number; to rank by %s, write sum(%[1]s) with the label %s, "+
-			"and ask for its largest series with top", strings.TrimSpace(weight), m.Of)
+		return fmt.Errorf("top ranks by count or by a whole number; to rank by %s, write sum(%[1]s) with the label "+
+			"%s, and ask for its largest series with top", strings.TrimSpace(weight), m.Of)
 	}
 	m.number, m.meaning = integerOf(m.argument), "top("+m.Of+" by "+m.argument.String()+")"
 	return nil
@@ -186,7 +186,8 @@ func (m *Metric) compileNumber(a expr.Aggregate, hasSession bool) (unit string, 
 	m.meaning = a.Function + "(" + a.Argument + ")"
 	if isLength := a.Argument == sessionLength; isLength || hasSession {
 		if m.Decimals = secondDecimals; isLength != hasSession || m.Kind != Quantiles {
-			return "", fmt.Errorf("%s is not supported here; sessions have count and quantiles(%s), which needs \"session\"",
+			return "", fmt.Errorf("%s is not supported here; sessions have count and quantiles(%s), which needs "+
+				"\"session\"",
 				m.meaning, sessionLength)
 		}
 		return Seconds, nil

@@ -106,7 +106,8 @@ func approxCurrency(e *node) string {
 	case opApprox:
 		return e.Str
 	case opReading:
-		if value := e.Binding.reading.series.value; value != nil && e.Binding.reading.Agg != Count && e.Binding.reading.Agg != Distinct {
+		if value := e.Binding.reading.series.value; value != nil && e.Binding.reading.Agg != Count &&
+			e.Binding.reading.Agg != Distinct {
 			return approxCurrency(value)
 		}
 	case expr.OpNegate, expr.OpCall:

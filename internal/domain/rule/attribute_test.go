@@ -50,7 +50,8 @@ func TestConditionsOnCustomFields(t *testing.T) {
 		`loyal > 1`:       "cannot be compared",
 		`bank == "Japan"`: "not a country code",
 	} {
-		_, err := (&checker{b: newBuilder(Defaults{}), on: field.Orders, types: []string{"order.created"}}).typed(condition, Bool)
+		_, err := (&checker{b: newBuilder(Defaults{}), on: field.Orders,
+			types: []string{"order.created"}}).typed(condition, Bool)
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", condition, err, want)
 		}

@@ -246,7 +246,8 @@ func (b *builder) reading(spec readingSpec) (*reading, error) {
 	switch a.agg {
 	case Sum, Mean, Stddev, Min, Max, Percentile:
 		if typ != Number && typ != Money && typ != Duration {
-			return nil, fmt.Errorf("%s requires a number, amount or duration, but %s is %s", spec.agg, spec.value.Text, typ)
+			return nil, fmt.Errorf("%s requires a number, amount or duration, but %s is %s", spec.agg,
+				spec.value.Text, typ)
 		}
 		r.Result = typ
 	case Last:

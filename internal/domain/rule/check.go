@@ -60,8 +60,8 @@ func settle(e *node) error {
 		case e.Op == expr.OpAnd || e.Op == expr.OpOr || e.Op == expr.OpNot:
 			e.Binding.kind = manyKinds
 		case isModelKind(e.Binding.kind) || isModelKind(k.Binding.kind):
-			return expr.Errorf(e.At, "%s mixes a model's score with a feature or another score; compare each with a number "+
-				"instead", e.Text)
+			return expr.Errorf(e.At, "%s mixes a model's score with a feature or another score; compare each with a "+
+				"number instead", e.Text)
 		default:
 			return expr.Errorf(e.At, "%s mixes features keyed by %s and by %s, which are stored separately; "+
 				"compare each with a number instead", e.Text, e.Binding.kind, k.Binding.kind)
@@ -123,7 +123,9 @@ func (c *checker) call(e *node, v *ast.CallNode) (*node, error) {
 	own := map[string]func(*node) (*node, error){approxName: c.approx, uncitedName: uncited,
 		modelScoreName: c.modelScore}
 	_, isShared := expr.Functions[name]
-	isOperator := slices.ContainsFunc(expr.Operators, func(o expr.Operator) bool { return strings.EqualFold(o.Name, name) })
+	isOperator := slices.ContainsFunc(expr.Operators, func(o expr.Operator) bool {
+		return strings.EqualFold(o.Name, name)
+	})
 	switch {
 	case isShared || isOperator:
 		return nil, nil
@@ -169,7 +171,8 @@ func (c *checker) inline(e *node, name string, args []ast.Node) (*node, error) {
 	}
 	if name == "percentile" {
 		if len(args) == 0 {
-			return nil, expr.Errorf(e.At, "percentile requires a value and a quantile, as in percentile(total, 0.95, 30d)")
+			return nil, expr.Errorf(e.At, "percentile requires a value and a quantile, as in percentile(total, "+
+				"0.95, 30d)")
 		}
 		q, err := c.Check(args[0])
 		if err != nil {

@@ -51,7 +51,8 @@ func unlessKnown(e *node) *node {
 	return &c
 }
 
-var opposites = map[string]string{"==": "!=", "!=": "==", "<": ">=", ">=": "<", ">": "<=", "<=": ">", "in": expr.NotIn, expr.NotIn: "in"}
+var opposites = map[string]string{"==": "!=", "!=": "==", "<": ">=", ">=": "<", ">": "<=", "<=": ">",
+	"in": expr.NotIn, expr.NotIn: "in"}
 
 func clausesOfBoth(e *node) (l, r []clause, err error) {
 	if l, err = clauses(e.Kids[0]); err == nil {

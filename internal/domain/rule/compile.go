@@ -265,7 +265,8 @@ func (c *compiler) clausesOf(r *Rule, def *Definition, check *checker, types []s
 		case d.Score <= int(r.Score) || d.Score > 100:
 			fail(fmt.Sprintf("bands.%d.score", i),
 				fmt.Errorf("%d must be higher than the rule's score of %d and at most 100", d.Score, r.Score))
-		case e.Binding.kind != "" && !slices.ContainsFunc(alternatives, func(a clause) bool { return slices.Contains(a.kinds(), e.Binding.kind) }):
+		case e.Binding.kind != "" && !slices.ContainsFunc(alternatives,
+			func(a clause) bool { return slices.Contains(a.kinds(), e.Binding.kind) }):
 			fail(key, expr.Errorf(e.At, "a band can only use %s features if the rule's condition does", e.Binding.kind))
 		default:
 			bands = append(bands, &bandExpr{band{score: int64(d.Score), reason: d.Reason}, nnf(e, false)})

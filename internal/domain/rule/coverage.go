@@ -267,7 +267,8 @@ func (c *coverer) value(e *node, f *frame) (all gaps) {
 		return union(c.value(e.Kids[0], f), c.key(e.Kids[1].Binding.reading.kind, f))
 	case e.Op == expr.OpArith && e.Sign == "+" && isZeroWhenEmpty(e.Kids[1]): // either term can make the sum large
 		return union(closer(c.value(e.Kids[0], f), c.value(e.Kids[1], f)), c.key(e.Kids[1].Binding.reading.kind, f))
-	case e.Op == expr.OpAnd, e.Op == expr.OpOr, e.Op == expr.OpCall && e.Type == Bool: // these can be known even if a part isn't
+	case e.Op == expr.OpAnd, e.Op == expr.OpOr, e.Op == expr.OpCall && e.Type == Bool:
+		// These can be known even if a part isn't.
 		return nil
 	}
 	for _, k := range e.Kids {

@@ -67,7 +67,8 @@ func overEvents(e *node, samePayment bool) *node {
 // fields is about failed payments too.
 func fieldStreams(e *node) (on field.Streams, seesFailures bool) {
 	if e.Op == expr.OpField {
-		return e.Binding.field.On & field.AnyOrder, e.Str == "type" || e.Str == "decline_code" || e.Str == "decline.reason"
+		return e.Binding.field.On & field.AnyOrder, e.Str == "type" || e.Str == "decline_code" ||
+			e.Str == "decline.reason"
 	}
 	on = field.AnyOrder
 	for _, k := range e.Kids {

@@ -188,7 +188,8 @@ func (c *checker) feature(e *node, f *feature, name, span string) (*node, error)
 		return nil, expr.Errorf(e.At, "%s is a feature, but only event and order fields are allowed here", f.def.Name)
 	}
 	if span == "" && len(f.readings) > 1 {
-		return nil, expr.Errorf(e.At, "%s has several windows; pick one, as in %s[%s]", f.def.Name, f.def.Name, f.def.Windows[0])
+		return nil, expr.Errorf(e.At, "%s has several windows; pick one, as in %s[%s]", f.def.Name, f.def.Name,
+			f.def.Windows[0])
 	}
 	i := 0
 	if span != "" {

@@ -36,7 +36,8 @@ func itemOrAll(get field.TextFunc) field.TextFunc {
 
 // isPerItem reports whether e is a string with a value for each item.
 func isPerItem(e *node) bool {
-	return e.Type == Text && (e.Op == expr.OpField && e.Binding.field.Scope == field.OfItem || slices.ContainsFunc(e.Kids, isPerItem))
+	return e.Type == Text && (e.Op == expr.OpField && e.Binding.field.Scope == field.OfItem ||
+		slices.ContainsFunc(e.Kids, isPerItem))
 }
 
 func comparesItems(e *node) bool {
@@ -48,8 +49,8 @@ func checkSingle(e *node) error {
 	if !isPerItem(e) {
 		return nil
 	}
-	return expr.Errorf(e.At, "%s has a value for each item, so it can only be compared with a string, a field or a list; "+
-		"to count by item, use the entity product or seller", e.Text)
+	return expr.Errorf(e.At, "%s has a value for each item, so it can only be compared with a string, a field or a "+
+		"list; to count by item, use the entity product or seller", e.Text)
 }
 
 // overItems compiles a comparison that holds if it does for any item. `!=` and `not in` hold if they do for all, which

@@ -29,7 +29,8 @@ func (s *seriesSpec) countsObjections() bool {
 
 func readsObjections(e *node) bool {
 	return e != nil &&
-		(e.Op == opReading && e.Binding.reading.series.countsObjections() || slices.ContainsFunc(e.Kids, readsObjections))
+		(e.Op == opReading && e.Binding.reading.series.countsObjections() ||
+			slices.ContainsFunc(e.Kids, readsObjections))
 }
 
 // ReadsObjections reports whether the rule judges a checkout by what stands against other orders. That can be taken

@@ -188,7 +188,8 @@ func (c *checker) modelScore(e *node) (*node, error) {
 		return nil, expr.Errorf(e.At, "%s can only be used in the when, unless and bands of a rule", modelScoreName)
 	}
 	if len(e.Kids) != 1 || !e.Kids[0].IsLiteral() || e.Kids[0].Type != Text {
-		return nil, expr.Errorf(e.At, `%[1]s requires the name of a model in quotes, as in %[1]s("fraud")`, modelScoreName)
+		return nil, expr.Errorf(e.At, `%[1]s requires the name of a model in quotes, as in %[1]s("fraud")`,
+			modelScoreName)
 	}
 	name := e.Kids[0]
 	m, defined := c.b.models[name.Str]
@@ -196,7 +197,8 @@ func (c *checker) modelScore(e *node) (*node, error) {
 	case !defined && len(c.b.models) == 0:
 		return nil, expr.Errorf(name.At, "unknown model %q; create one with `weir model train`", name.Str)
 	case !defined:
-		return nil, expr.Errorf(name.At, "unknown model %q; use one of %s", name.Str, strings.Join(sortedKeys(c.b.models), ", "))
+		return nil, expr.Errorf(name.At, "unknown model %q; use one of %s", name.Str,
+			strings.Join(sortedKeys(c.b.models), ", "))
 	case m == nil:
 		return nil, expr.Errorf(name.At, "model %s has an error; fix that first", name.Str)
 	case slices.ContainsFunc(c.types, func(t string) bool { return t != m.on }):

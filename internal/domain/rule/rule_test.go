@@ -254,7 +254,8 @@ func TestErrorsSayWhere(t *testing.T) {
 
 func TestConditionsAreShownAsTheyAreWritten(t *testing.T) {
 	for _, cond := range []string{`channel in ["web", "app"]`, `not (channel in ["web"])`, `channel == "a)b" or (total > 5 and lines in [1, 2])`, `known(channel)`} {
-		e, err := (&checker{b: newBuilder(Defaults{}), on: field.Orders, types: []string{"order.created"}}).typed(cond, Bool)
+		e, err := (&checker{b: newBuilder(Defaults{}), on: field.Orders,
+			types: []string{"order.created"}}).typed(cond, Bool)
 		if err != nil || e.Text != cond {
 			t.Errorf("%s is shown as %s (%v)", cond, e.Text, err)
 		}

@@ -81,10 +81,11 @@ func TestConstantsAreNormalizedLikeEventFields(t *testing.T) {
 
 func TestCommonMistakesGetASuggestedFix(t *testing.T) {
 	for condition, want := range map[string]string{
-		"country == DE":                     `:3:22: rule a: when: DE is not a field; if you meant a string, write "DE"`,
-		"coupon == null":                    `write not known(…)`,
-		"ip_country == country":             `requires the setting enrich.ip_country_file`,
-		"order_age > 15 minutes":            `15 minutes is not part of the expression language; write a duration like 30s`,
+		"country == DE":         `:3:22: rule a: when: DE is not a field; if you meant a string, write "DE"`,
+		"coupon == null":        `write not known(…)`,
+		"ip_country == country": `requires the setting enrich.ip_country_file`,
+		"order_age > 15 minutes": `15 minutes is not part of the expression language; write a duration ` +
+			`like 30s`,
 		"count(ip, 15m) > 3":                `as in count(15m, ip)`,
 		"category == books":                 `books is not a field; if you meant a string, write "books"`,
 		"region == regoin":                  `did you mean region? (if you meant a string, write "regoin")`,

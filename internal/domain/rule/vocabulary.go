@@ -56,7 +56,8 @@ func Vocabulary() (all []Term) {
 		Term{Kind: "function", Name: uncitedName, Type: Bool,
 			Help: "a condition whose events don't join the case: uncited(count(30d) < 5)"})
 	for _, name := range slices.Sorted(maps.Keys(expr.Functions)) {
-		all = append(all, Term{Kind: "function", Name: name, Type: expr.Functions[name].Gives, Help: expr.Functions[name].Help})
+		all = append(all, Term{Kind: "function", Name: name, Type: expr.Functions[name].Gives,
+			Help: expr.Functions[name].Help})
 	}
 	for _, e := range entityKinds {
 		all = append(all, Term{Kind: "entity", Name: e.name, Help: e.help})

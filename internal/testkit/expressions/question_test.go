@@ -41,7 +41,8 @@ type aggregate struct {
 }
 
 func newQuestion(random *rand.Rand, name string) *question {
-	q := &question{name: name, source: pick(random, sources...), inFacts: random.IntN(4) > 0, byDay: random.IntN(3) == 0}
+	q := &question{name: name, source: pick(random, sources...), inFacts: random.IntN(4) > 0,
+		byDay: random.IntN(3) == 0}
 	w := writer{Rand: random}
 	for _, f := range q.fields {
 		if f.column != "" || !q.inFacts {
@@ -54,7 +55,8 @@ func newQuestion(random *rand.Rand, name string) *question {
 	}
 	for i := range w.IntN(3) {
 		if w.IntN(2) == 0 {
-			q.labels = append(q.labels, label{name: fmt.Sprint("l", i), term: q.write(w, w.oneOf(text, condition, number))})
+			q.labels = append(q.labels, label{name: fmt.Sprint("l", i),
+				term: q.write(w, w.oneOf(text, condition, number))})
 		} else {
 			q.addLabel(pick(random, q.source.labels...))
 		}

@@ -150,7 +150,8 @@ func (o *order) chooseLines() []object {
 	sent, units, topPrice := []object{}, 0, 0
 	for i := range o.IntN(4) {
 		quantity := 1 + o.IntN(4)
-		line := merged(o.some("category", "seller_id"), object{"product_id": words["product_id"][i], "quantity": quantity})
+		line := merged(o.some("category", "seller_id"),
+			object{"product_id": words["product_id"][i], "quantity": quantity})
 		item := maps.Clone(line)
 		if o.currency != "" && !o.oneIn(8) {
 			price := o.amount(o.currency)

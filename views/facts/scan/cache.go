@@ -76,7 +76,8 @@ type entry struct {
 type queryKey []byte
 
 func keyOf(q facts.Query) queryKey {
-	key := make(queryKey, 0, 512).number(int(q.Table)).texts(q.Time, q.Zone.String(), q.Window, q.Having).conditions(q.Where)
+	key := make(queryKey, 0, 512).number(int(q.Table)).texts(q.Time, q.Zone.String(), q.Window, q.Having).
+		conditions(q.Where)
 	key = key.texts(q.By...).texts(q.Sort...).number(q.Limit).number(len(q.Values))
 	for _, v := range q.Values {
 		if key = key.texts(v.Name).aggregate(&v.Aggregate).number(bit(v.Under != nil)); v.Under != nil {

@@ -93,7 +93,8 @@ var numberFunctions = map[string]string{
 func (w sqlWriter[B]) integer(e *expr.Node[B], scale float64) string {
 	n := w.alias(w.number(e))
 	whole := w.alias(fmt.Sprintf("floor(abs(%s) * %s + 0.5)", n, float(scale)))
-	return fmt.Sprintf("if(%s < %s, toInt64(least(ifNotFinite(%[1]s, 0), %[2]s)) * if(%[3]s < 0, -1, 1), toInt64(%[4]d))",
+	return fmt.Sprintf("if(%s < %s, toInt64(least(ifNotFinite(%[1]s, 0), %[2]s)) * if(%[3]s < 0, -1, 1), "+
+		"toInt64(%[4]d))",
 		whole, float(expr.MaxInteger), n, int64(facts.Missing))
 }
 

@@ -215,7 +215,8 @@ func QuerySubjects(q facts.Query) (about []string) {
 		}
 	}
 	return append(about, slices.DeleteFunc(facts.FieldsIn(fields...), func(field string) bool {
-		return field != "customer" && !metric.IsPersonalLabel(field) && !metric.IsPersonalLabel(strings.TrimPrefix(field, "own_"))
+		return field != "customer" && !metric.IsPersonalLabel(field) &&
+			!metric.IsPersonalLabel(strings.TrimPrefix(field, "own_"))
 	})...)
 }
 

@@ -80,21 +80,19 @@ func (s *shop) preview(fields string) *monitors.MonitorPreview {
 
 func TestMistakesNameTheirLineAndFix(t *testing.T) {
 	for fields, want := range map[string]string{
-		"metric: ordres\nwhen: below_normal":                                           `:3:5: monitor m: metric: there is no metric`,
-		"metric: orders\nwhen: under":                                                  ":4:5: monitor m: when: must be one of below_normal",
-		"metric: orders\nwhen: below":                                                  "limit: write a plain number",
-		"metric: orders\nwhen: below\nlimit: NaN":                                      "limit: write a plain number",
-		"metric: gmv\nwhen: below\nlimit: 1,000":                                       "without a unit or thousands separators",
-		"metric: refund_rate\nwhen: above\nlimit: 5":                                   "write a percentage such as 90%",
-		"metric: orders\nwhen: below_normal\nlimit: 5":                                 "below_normal has no limit",
-		"metric: orders\nwhen: below_normal\nfor: 90s":                                 "for: must be whole minutes",
-		"metric: orders\nwhen: below_normal\nwhere: [contry:FR]":                       `where: unknown field "contry"`,
-		"metric: orders\nwhen: below_normal\nwhere: [customer_id:c-1]":                 "customer_id is personal data",
-		"metric: orders\nwhen: below_normal\nwhere: [total > 1 or customer_id == 'c']": "customer_id is personal",
-
-		"metric: orders\nwhen: below_normal\nlimt: 3":  "limt",
-		"metric: top_products\nwhen: above\nlimit: 5%": "limit: write a plain number",
-		"metric: time_to_pay\nwhen: above_normal":      "quantile: choose one",
+		"metric: ordres\nwhen: below_normal":                           `:3:5: monitor m: metric: there is no metric`,
+		"metric: orders\nwhen: under":                                  ":4:5: monitor m: when: must be one of below_normal",
+		"metric: orders\nwhen: below":                                  "limit: write a plain number",
+		"metric: orders\nwhen: below\nlimit: NaN":                      "limit: write a plain number",
+		"metric: gmv\nwhen: below\nlimit: 1,000":                       "without a unit or thousands separators",
+		"metric: refund_rate\nwhen: above\nlimit: 5":                   "write a percentage such as 90%",
+		"metric: orders\nwhen: below_normal\nlimit: 5":                 "below_normal has no limit",
+		"metric: orders\nwhen: below_normal\nfor: 90s":                 "for: must be whole minutes",
+		"metric: orders\nwhen: below_normal\nwhere: [contry:FR]":       `where: unknown field "contry"`,
+		"metric: orders\nwhen: below_normal\nwhere: [customer_id:c-1]": "customer_id is personal data",
+		"metric: orders\nwhen: below_normal\nlimt: 3":                  "limt",
+		"metric: top_products\nwhen: above\nlimit: 5%":                 "limit: write a plain number",
+		"metric: time_to_pay\nwhen: above_normal":                      "quantile: choose one",
 
 		"metric: net_sales\nwhen: below\nlimit: 5%":                  "limit: write a plain number",
 		"metric: net_sales\nwhen: below_normal\nwhere: [paid:yes]":   `where: invalid value "yes" for paid`,
@@ -102,6 +100,8 @@ func TestMistakesNameTheirLineAndFix(t *testing.T) {
 		"metric: net_sales\nwhen: below_normal\nwhere: [product:x]":  `where: events has no field "product"`,
 		"metric: net_sales\nwhen: below_normal\nwhere: [customer:c]": "customer is personal data",
 		"metric: orders\nwhen: below_normal\nwhere: [customer_id~c]": "customer_id is personal data",
+
+		"metric: orders\nwhen: below_normal\nwhere: [total > 1 or customer_id == 'c']": "customer_id is personal",
 		"metric: sales\nwhen: below_normal\nwhere: [carrier:dhl]":    "when: this depends on the field carrier",
 		"metric: unshipped_value\nwhen: above_normal":                "no normal range; use below or above",
 		"metric: unpaid_orders\nwhen: above_normal":                  "no normal range; use below or above",

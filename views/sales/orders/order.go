@@ -293,7 +293,8 @@ func (s *Routes) getOrder(ctx context.Context, in *orderInput) (*orderOutput, er
 }
 
 func (s *Routes) orderOf(id string, partition int32, row *table.Order, meta query.Meta) Order {
-	o := Order{OrderID: id, Partition: partition, Status: field.StatusOf(row), Meta: meta, Timeline: make([]Entry, 0, len(row.Entries)),
+	o := Order{OrderID: id, Partition: partition, Status: field.StatusOf(row), Meta: meta,
+		Timeline:   make([]Entry, 0, len(row.Entries)),
 		Attributes: bodies.AttributesOf(row.AttributeValues()),
 		State: OrderState{PaidAt: bodies.Instant(row.PaidAtMs), DispatchedAt: bodies.Instant(row.DispatchedAtMs),
 			DeliveredAt: bodies.Instant(field.DeliveredAt(row)),

@@ -207,8 +207,8 @@ func (m measured) parse(text string) (float64, error) {
 	digits, isPercentage := strings.CutSuffix(text, "%")
 	n, err := strconv.ParseFloat(digits, 64)
 	if err != nil {
-		return 0, fmt.Errorf("%q isn't a value; write a number such as 12.50, a share such as 25%%, a duration such as "+
-			"2h, or none", text)
+		return 0, fmt.Errorf("%q isn't a value; write a number such as 12.50, a share such as 25%%, a duration such "+
+			"as 2h, or none", text)
 	}
 	if isPercentage {
 		n /= 100
