@@ -16,7 +16,7 @@ import (
 	"weir/topology/sim/lines"
 )
 
-// tickTypes has, for each stream, the types of event that can move its time. Later ones stand in for the first.
+// tickTypes has, for each stream, the types of event that can move its time. Play picks one that isn't counted.
 var tickTypes = [][]event.Type{
 	{event.OrderUpdated, event.OrderCancelled, event.OrderReopened},
 	{event.PaymentAttempted, event.PaymentVoided, event.PaymentRefundFailed},

@@ -210,7 +210,8 @@ func equality(name string, values []string, negate bool) string {
 // fieldsOf is the inverse of columnsOf: it writes an expression on a table with the fields of metrics.
 func fieldsOf(source string, t facts.Table) (string, error) {
 	checker := expr.Checker[*field.Field]{Bind: func(e *metric.Expression) error {
-		if e.Binding = fieldOf(e.Str, t.Bit()); e.Binding == nil {
+		e.Binding = fieldOf(e.Str, t.Bit())
+		if e.Binding == nil {
 			return expr.Errorf(e.At, "only the facts have %s", e.Str)
 		}
 		e.Type = e.Binding.Type

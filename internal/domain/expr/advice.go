@@ -126,7 +126,8 @@ func plainNumber(text string) string {
 func quoted(list string) string {
 	items := strings.Split(list, ",")
 	for i, item := range items {
-		if items[i] = strings.TrimSpace(item); strings.Trim(items[i], "0123456789.") != "" &&
+		items[i] = strings.TrimSpace(item)
+		if strings.Trim(items[i], "0123456789.") != "" &&
 			!strings.ContainsAny(items[i], `"'`) {
 			items[i] = fmt.Sprintf("%q", items[i])
 		}

@@ -71,7 +71,7 @@ type Node[B any] struct {
 	Str     string         // of a string, or the name of a field
 	Flag    bool           // of a literal condition
 	Pattern *regexp.Regexp // of matches
-	Binding B              // what the caller knows of the node
+	Binding B              // the caller's own data, such as the field
 
 	decimal decimal // of a number as it was written
 }
@@ -86,7 +86,7 @@ type decimal struct {
 func (e *Node[B]) IsLiteral() bool { return e.Op == OpLiteral }
 
 // IsConstant reports whether the node is made of literals alone. An amount of money can be one: it takes the currency
-// of whatever it stands beside.
+// of the other operand.
 func (e *Node[B]) IsConstant() bool {
 	isVariable := func(k *Node[B]) bool { return !k.IsConstant() }
 	return e.IsLiteral() || e.Op != OpList && len(e.Kids) > 0 && !slices.ContainsFunc(e.Kids, isVariable)

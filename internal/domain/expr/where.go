@@ -139,7 +139,8 @@ func shorten(source string, isSelected map[string]bool, constant func(field, tex
 	var short []string
 	for _, value := range q.Values {
 		if value != "" {
-			if value, ok = constant(q.Field.Str, value); !ok {
+			value, ok = constant(q.Field.Str, value)
+			if !ok {
 				return asIs
 			}
 		}

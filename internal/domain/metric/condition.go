@@ -122,7 +122,8 @@ func parseShort(text string) (t shortTest, ok bool) {
 			!isQuoted && (value == "" || strings.ContainsAny(value, `=!(), `)) {
 			return t, false
 		}
-		if t.values[i] = value; !isQuoted && m[2] != "" {
+		t.values[i] = value
+		if !isQuoted && m[2] != "" {
 			t.word = value
 		}
 	}

@@ -62,7 +62,8 @@ func (s source) parse(text string, start int) (*Expression, error) {
 }
 
 func (s source) bind(e *Expression) error {
-	if e.Binding = s.field(e.Str); e.Binding != nil {
+	e.Binding = s.field(e.Str)
+	if e.Binding != nil {
 		e.Type = e.Binding.Type
 		return nil
 	}

@@ -55,7 +55,7 @@ type value struct {
 	isInBase  bool // it is of base_total, so its currency is the base currency
 }
 
-// Arguments returns the number that the metric adds up or ranks by, and the values that it tells apart. Either may be
+// Arguments returns the number that the metric adds up or ranks by, and the value of distinct or top. Either may be
 // nil.
 func (m *Metric) Arguments() (number, entry *Expression) { return m.argument, m.entry }
 
@@ -185,7 +185,8 @@ func (m *Metric) compileNumber(a expr.Aggregate, hasSession bool) (unit string, 
 
 	m.meaning = a.Function + "(" + a.Argument + ")"
 	if isLength := a.Argument == sessionLength; isLength || hasSession {
-		if m.Decimals = secondDecimals; isLength != hasSession || m.Kind != Quantiles {
+		m.Decimals = secondDecimals
+		if isLength != hasSession || m.Kind != Quantiles {
 			return "", fmt.Errorf("%s is not supported here; sessions have count and quantiles(%s), which needs "+
 				"\"session\"",
 				m.meaning, sessionLength)

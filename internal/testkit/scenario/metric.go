@@ -28,7 +28,8 @@ type question struct {
 }
 
 func ask(set *metric.Set, d *datadriven.TestData) (q question, err error) {
-	if q.metric = set.Lookup(argument(d)).Rows(); q.metric == nil {
+	q.metric = set.Lookup(argument(d)).Rows()
+	if q.metric == nil {
 		return q, fmt.Errorf("metric %q is unknown or is a ratio", argument(d))
 	}
 	for _, arg := range d.CmdArgs[1:] {

@@ -198,7 +198,8 @@ func (f *frame) expression(param, source string) (*column, error) {
 		reader.load()
 		for _, row := range f.rows {
 			n, isKnown := integer(row)
-			if out[row] = n; !isKnown {
+			out[row] = n
+			if !isKnown {
 				out[row] = facts.Missing
 			}
 		}

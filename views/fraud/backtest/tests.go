@@ -19,7 +19,7 @@ import (
 	"weir/topology/sim/lines"
 )
 
-// TestResult is what became of a test that stands beside a rule or a metric.
+// TestResult is the result of a test of a rule or metric.
 type TestResult struct {
 	Rule    string   `json:"rule" doc:"or the metric"`
 	Name    string   `json:"name"`

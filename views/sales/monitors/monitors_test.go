@@ -102,9 +102,12 @@ func TestMistakesNameTheirLineAndFix(t *testing.T) {
 		"metric: orders\nwhen: below_normal\nwhere: [customer_id~c]": "customer_id is personal data",
 
 		"metric: orders\nwhen: below_normal\nwhere: [total > 1 or customer_id == 'c']": "customer_id is personal",
-		"metric: sales\nwhen: below_normal\nwhere: [carrier:dhl]":    "when: this depends on the field carrier",
-		"metric: unshipped_value\nwhen: above_normal":                "no normal range; use below or above",
-		"metric: unpaid_orders\nwhen: above_normal":                  "no normal range; use below or above",
+		"metric: sales\nwhen: below_normal\nwhere: [carrier:dhl]": "when: this depends on the " +
+			"field carrier",
+		"metric: unshipped_value\nwhen: above_normal": "no normal range; use below " +
+			"or above",
+		"metric: unpaid_orders\nwhen: above_normal": "no normal range; use below " +
+			"or above",
 	} {
 		file := "monitors:\n  - id: m\n    " + strings.ReplaceAll(fields, "\n", "\n    ")
 		_, err := monitors.Parse(querytest.Catalogue(), "m.yaml", []byte(file))

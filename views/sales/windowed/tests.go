@@ -23,7 +23,7 @@ import (
 	"weir/views/query"
 )
 
-// TestResult is what became of a test that stands beside a metric.
+// TestResult is the result of a test of a metric.
 type TestResult struct {
 	Metric, Name string
 	Mistake      string   // in the test itself
@@ -61,7 +61,7 @@ func RunTests(d *metric.Document, names []string) ([]TestResult, error) {
 	return results, nil
 }
 
-// withParts returns a definition, together with those that it divides.
+// withParts returns a definition, together with the parts of its ratio.
 func withParts(all []metric.Definition, def metric.Definition) []metric.Definition {
 	var parts []metric.PartDefinition
 	if def.Ratio != nil {
