@@ -215,6 +215,9 @@ func (q *queryCommand) askFigure(ctx context.Context, name string) error {
 	q.printZone(answer.Zone)
 	q.printCompared(answer.Compared)
 	q.noteNoMatch(name, len(answer.Series))
+	if q.params.Has("top") && answer.Window != query.WindowAll && answer.Kind != metric.Top && q.format != "json" {
+		fmt.Fprintln(q.err, "note: --top ranks over the whole range; for the top of one window, query only that window")
+	}
 	cells := answerGrid(&answer, q.format)
 	if len(cells) == 1 && q.format == "text" {
 		cells = append(cells, []any{emptyCell(&answer)})

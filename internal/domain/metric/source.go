@@ -77,7 +77,7 @@ func (s source) label(name string) (*field.Field, error) {
 	if f := s.field(name); isLabel(f) {
 		return f, nil
 	}
-	if advice := s.advice(name); strings.HasSuffix(advice, EachItemAdvice) {
+	if advice := s.advice(name); advice != "" {
 		return nil, fmt.Errorf("%q is not available on %s%s", name, s, advice)
 	}
 

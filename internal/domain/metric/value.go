@@ -161,7 +161,7 @@ func (m *Metric) compileEntries(a expr.Aggregate) (err error) {
 	}
 	if m.argument.Type != expr.Number || !isWhole(m.argument) {
 		return fmt.Errorf("top ranks by count or by a whole number; to rank by %s, write sum(%[1]s) with the label "+
-			"%s, and ask for its largest series with top", strings.TrimSpace(weight), m.Of)
+			"%s, and query each window with top", strings.TrimSpace(weight), m.Of)
 	}
 	m.number, m.meaning = integerOf(m.argument), "top("+m.Of+" by "+m.argument.String()+")"
 	return nil
