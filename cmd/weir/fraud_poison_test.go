@@ -23,8 +23,8 @@ func TestPoisonedRulesAreRefused(t *testing.T) {
 	d := newDesk(t)
 	d.rules(0, `revision 1`, "apply", d.file("shop.yaml", shopRules))
 	for name, c := range map[string]struct{ text, says string }{
-		"a huge expression":              {ruleFile("total > 0" + strings.Repeat(" or total > 0", 500)), `6:11: .*maximum 4096`},
-		"ten thousand parentheses":       {ruleFile(strings.Repeat("(", 10_000) + "total > 0" + strings.Repeat(")", 10_000)), `6:11: .*maximum 4096`},
+		"a huge expression":              {ruleFile("total > 0" + strings.Repeat(" or total > 0", 500)), `6:4107: .*maximum 4096`},
+		"ten thousand parentheses":       {ruleFile(strings.Repeat("(", 10_000) + "total > 0" + strings.Repeat(")", 10_000)), `6:4107: .*maximum 4096`},
 		"an endless nest":                {ruleFile(strings.Repeat("not ", 1_000) + "(total > 0)"), `6:\d+: .*more than 300 operators`},
 		"an endless sum":                 {ruleFile("total" + strings.Repeat("+total", 600) + " > 0"), `6:\d+: .*more than 300 operators`},
 		"a loop":                         {ruleFile(`"any(1..1000000000, {# > 5})"`), `6:\d+: `},

@@ -6,15 +6,15 @@ import (
 	"testing"
 
 	"weir/views/facts"
+	"weir/views/facts/scan"
 	"weir/views/figures"
-	"weir/views/query"
 )
 
 func TestEventsWithoutAnOrderCountAsOneOnlyInShopsWithoutOrders(t *testing.T) {
 	s := newShop(t, builtIn(""))
 	expect := func(count float64, warnings int, where ...string) {
 		t.Helper()
-		r, q := must(s.settle("2026-03-10T12").sources().Facts()), facts.Query{Where: must(query.ParseWhere(where))}
+		r, q := must(s.settle("2026-03-10T12").sources().Facts()), facts.Query{Where: must(scan.ParseWhere(where))}
 		must(0, r.PlacedOnly(t.Context(), &q))
 		if got := must(r.Run(t.Context(), q)).Groups[0].Values[0]; got != count || len(r.Warnings) != warnings {
 			t.Errorf("%v: got %v with %q, want %v", where, got, r.Warnings, count)

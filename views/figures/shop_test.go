@@ -114,7 +114,7 @@ func request(source, question string) figures.Request {
 	if !params.Has("window") {
 		params.Set("window", query.WindowAll)
 	}
-	return figures.Request{Name: name, Source: source, Params: params, Where: must(query.ParseWhere(params["where"]))}
+	return figures.Request{Name: name, Source: source, Params: params, Where: must(scan.ParseWhere(params["where"]))}
 }
 
 func (s *testShop) ask(source, question string) *query.Answer {

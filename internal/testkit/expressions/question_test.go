@@ -10,7 +10,6 @@ import (
 	"weir/views/facts"
 	"weir/views/facts/scan"
 	"weir/views/figures"
-	"weir/views/query"
 )
 
 // question is a random aggregate of some rows.
@@ -283,7 +282,7 @@ func (q *question) query() (parsed facts.Query, err error) {
 	if q.byDay {
 		parsed.Window = "day"
 	}
-	if parsed.Where, err = query.ParseWhere(where); err != nil {
+	if parsed.Where, err = scan.ParseWhere(where); err != nil {
 		return parsed, err
 	}
 	if parsed.Values[0], err = scan.ParseValue(value); err != nil || having == "" {

@@ -10,7 +10,6 @@ import (
 	"weir/views/facts"
 	"weir/views/facts/scan"
 	"weir/views/figures"
-	"weir/views/query"
 )
 
 func TestAnotherTablesFieldIsNeverTakenForAColumnOfTheSameName(t *testing.T) {
@@ -19,7 +18,7 @@ func TestAnotherTablesFieldIsNeverTakenForAColumnOfTheSameName(t *testing.T) {
 		facts.Events: {"order.method", "item.amount"},
 	} {
 		for _, name := range names {
-			q := facts.Query{Table: table, Where: must(query.ParseWhere([]string{"known(" + name + ")"}))}
+			q := facts.Query{Table: table, Where: must(scan.ParseWhere([]string{"known(" + name + ")"}))}
 			if _, err := (scan.Engine{}).Run(t.Context(), factstest.Rows{}.Source(), q); err == nil {
 				t.Errorf("%s has %s", table, name)
 			}

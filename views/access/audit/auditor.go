@@ -12,7 +12,6 @@ import (
 	"weir/views/facts/scan"
 	"weir/views/figures"
 	"weir/views/figures/questions"
-	"weir/views/query"
 	"weir/views/route"
 )
 
@@ -119,7 +118,7 @@ func (*Auditor) SearchedFor(filter map[string][]string) []string {
 // the field's name.
 func askedAbout(params map[string][]string) (about []string) {
 	var q facts.Query
-	q.Where, _ = query.ParseWhere(params["where"]) // an invalid question shows nothing
+	q.Where, _ = scan.ParseWhere(params["where"]) // an invalid question shows nothing
 	for _, text := range params["value"] {
 		if v, err := scan.ParseValue(text); err == nil {
 			q.Values = append(q.Values, v)

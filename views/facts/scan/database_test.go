@@ -209,7 +209,7 @@ func testScans(t *testing.T, db facts.Source) {
 		}))
 		return rows
 	}
-	where := func(text string) []facts.Condition { return must(query.ParseWhere([]string{text})) }
+	where := func(text string) []facts.Condition { return must(ParseWhere([]string{text})) }
 	ids, early := []string{facts.OrderID}, facts.Period{To: millis("2025-10-17 00:00")}
 	for _, c := range []struct {
 		read facts.Read

@@ -7,7 +7,7 @@
 // changing old segments.
 //
 //	engine.go     Engine, its limits, and the loop over passes
-//	parse.go      the syntax of values
+//	parse.go      the syntax of values; where.go: that of conditions
 //	plan.go       checks a query and binds it to columns
 //	check.go      checks conditions without a source
 //	frame.go      the block being read, with its stored and computed columns

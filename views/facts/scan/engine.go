@@ -23,7 +23,7 @@ const (
 	leastMemory   = 32 << 20
 	maxBy         = 8
 	maxValues     = 64
-	maxConditions = query.MaxConditions
+	maxConditions = 512
 	maxPasses     = 64 // over groups, and over distinct values
 )
 

@@ -62,7 +62,7 @@ func queryOf(text string) (q facts.Query, err error) {
 	q = facts.Query{By: p["by"], Sort: p["sort"], Window: p.Get("window"), Time: p.Get("time"),
 		Zone: must(time.LoadLocation(p.Get("tz"))), Convert: p.Has("convert"), RatedOnly: p.Has("rated")}
 	q.Limit, _ = strconv.Atoi(p.Get("limit"))
-	if q.Where, err = query.ParseWhere(p["where"]); err != nil {
+	if q.Where, err = ParseWhere(p["where"]); err != nil {
 		return q, err
 	}
 	for _, text := range p["value"] {

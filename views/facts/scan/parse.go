@@ -61,7 +61,7 @@ func parseAggregate(param, text string) (a facts.Aggregate, err error) {
 		!slices.ContainsFunc(parts, func(part string) bool { return !isShort(part) && isLoose(part) }) {
 		conditions = parts
 	}
-	a.Where, err = query.ParseWhere(conditions)
+	a.Where, err = ParseWhere(conditions)
 	if refusal, ok := query.IsParam(err); ok {
 		refusal.Param = param
 	}

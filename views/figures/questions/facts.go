@@ -149,7 +149,7 @@ func (s *Routes) factConditions(ctx context.Context, where []string) ([]facts.Co
 	if route.Hides(ctx) {
 		where = route.SentParams(ctx)["where"]
 	}
-	conditions, err := query.ParseWhere(where)
+	conditions, err := scan.ParseWhere(where)
 	if err != nil {
 		return nil, s.Problem(err)
 	}

@@ -58,7 +58,7 @@ func streamedSubject(catalogue *query.Catalogue, m *monitor.Monitor) (subject, e
 }
 
 func storedSubject(set *metric.Set, figure figures.Figure, m *monitor.Monitor) (subject, error) {
-	where, err := query.ParseWhere(m.Where)
+	where, err := scan.ParseWhere(m.Where)
 	s := subject{def: new(*figure.Definition(set)), figure: new(figure.Where(where)), where: where, hasFigure: true}
 	s.def.Windows = figures.Windows()
 	schema := facts.NewSchema()

@@ -6,7 +6,6 @@ import (
 	"weir/cmd/weir/bench/duckdb"
 	"weir/views/facts"
 	"weir/views/facts/scan"
-	"weir/views/query"
 )
 
 // question is a query, and the SQL that gives the same rows in the same order. Without values, it lists orders.
@@ -54,7 +53,7 @@ var questions = []question{{
 // ask returns weir's answer in the form of DuckDB's.
 func (qu question) ask(ctx context.Context, src facts.Source) (rows [][]any, err error) {
 	q := qu.query
-	if q.Where, err = query.ParseWhere(qu.where); err != nil {
+	if q.Where, err = scan.ParseWhere(qu.where); err != nil {
 		return nil, err
 	}
 	if len(qu.values) == 0 {
