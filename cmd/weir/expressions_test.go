@@ -43,18 +43,18 @@ func (r *running) answersExpressions(admin string) {
 		"large,count\nfalse,2\ntrue,1\n":      {"orders", "--by", "large=total > 50"},
 		"channel,count\nweb,2\n":              {"orders", "--by", "channel", "--having", "count > 1"},
 		"channel,currency,count\napp,EUR,1\n": {"orders", "--by", "channel", "--having", "sum(total) < 20"},
-		"true,EUR,100.00":                     {"gmv", "--by", "large=total > 50"},
+		"EUR,true,100.00":                     {"gmv", "--by", "large=total > 50"},
 		"EUR,110.50":                          {"gmv", "--where", `total > 50 or channel == "app"`},
 	} {
 		got := mustSucceed(r.t, append(append([]string{"query"}, args...), "--format", "csv", "--server", r.api,
 			"--token-file", secretFile(r.t, admin))...)
-		if !strings.Contains(strings.ReplaceAll(got, "\r", ""), want) {
+		if !strings.Contains(strings.ReplaceAll(got, "\r", "")+"\n", want) {
 			r.t.Errorf("%q: got\n%s\nwant\n%s", args, got, want)
 		}
 	}
 
 	for want, where := range map[string]string{
-		"column 65":    strings.Repeat("(", 100) + "paid" + strings.Repeat(")", 100),
+		"character 65": strings.Repeat("(", 100) + "paid" + strings.Repeat(")", 100),
 		"maximum 4096": strings.Repeat("paid or ", 600) + "paid",
 		"did you mean": "totl > 5 or paid",
 	} {

@@ -25,6 +25,7 @@ type Checker[B any] struct {
 
 	Zone          *time.Location // of dates; nil means UTC
 	HasAggregates bool           // an aggregate such as sum(total) is one name
+	AnyDepth      bool           // MaxDepth doesn't apply, because stored rules may be nested more deeply
 
 	Nodes int // how many it has checked of the current expression
 	text  *sourceText
@@ -32,6 +33,9 @@ type Checker[B any] struct {
 
 // Parse checks an expression of any type.
 func (c *Checker[B]) Parse(source string) (*Node[B], error) {
+	if err := checkDepth(source); err != nil && !c.AnyDepth {
+		return nil, err
+	}
 	root, text, err := parse(source, c.HasAggregates)
 	if err != nil {
 		return nil, err

@@ -65,7 +65,7 @@ func newSourceText(source string, hasAggregates bool) (*sourceText, error) {
 	t := &sourceText{runes: []rune(source)}
 	t.shown = slices.Clone(t.runes)
 
-	for i, depth := 0, 0; i < len(t.runes); {
+	for i := 0; i < len(t.runes); {
 		switch r := t.runes[i]; {
 		case isQuote(r):
 			i = t.skipString(i)
@@ -75,14 +75,23 @@ func newSourceText(source string, hasAggregates bool) (*sourceText, error) {
 		case isWord(r):
 			i = t.disguise(i, hasAggregates)
 		default:
-			depth += nesting(r)
-			if depth > MaxDepth {
-				return nil, Errorf(i, "expression is nested too deeply: more than %d brackets", MaxDepth)
-			}
 			i++
 		}
 	}
 	return t, nil
+}
+
+// checkDepth returns the error for brackets past MaxDepth. It leaves a source past MaxBytes to parse.
+func checkDepth(source string) error {
+	if len(source) > MaxBytes {
+		return nil
+	}
+	for i, depth := range outsideStrings([]rune(source)) {
+		if depth > MaxDepth {
+			return Errorf(i, "expression is nested too deeply: more than %d brackets", MaxDepth)
+		}
+	}
+	return nil
 }
 
 // disguise makes a plain name of the word at a rune if it needs that, and returns its end.
@@ -259,6 +268,9 @@ func parse(source string, hasAggregates bool) (node ast.Node, text *sourceText, 
 
 // CheckSyntax returns the *Error for an expression that can't be parsed.
 func CheckSyntax(source string) error {
+	if err := checkDepth(source); err != nil {
+		return err
+	}
 	_, _, err := parse(source, false)
 	return err
 }

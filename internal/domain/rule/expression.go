@@ -61,7 +61,7 @@ type checker struct {
 }
 
 // connect makes the language's checker call this one.
-func (c *checker) connect() { c.Bind, c.Own, c.Verify = c.bind, c.own, c.verify }
+func (c *checker) connect() { c.Bind, c.Own, c.Verify, c.AnyDepth = c.bind, c.own, c.verify, true }
 
 // typed checks an expression that must be of a type.
 func (c *checker) typed(source string, want ValueType) (*node, error) {
